@@ -179,6 +179,13 @@ impl Model {
         if self.reported(bank).is_some_and(is_short) {
             return refuse(Reason::BankShort, "bank_id");
         }
+        let cleared = self.days.values().rfind(|day| day.clearing.is_some());
+        let fees = cleared.map_or(0, |day| self.unpaid_fees(account, day.date));
+        let left =
+            |at: &BankId| self.positions.cash(account, *at) - if *at == bank { fen } else { 0 };
+        if self.banks.keys().all(|at| left(at) < fees) {
+            return refuse(Reason::FeesOwed, "amount_yuan");
+        }
         if self.open_withdrawals().iter().filter(|w| w.account == account).count() >= 20 {
             return refuse(Reason::WithdrawalsOpen, "account_id");
         }

@@ -70,6 +70,7 @@ pub fn compare_state(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     super::surrender::compare_surrenders(model, ledger)?;
     super::cash::compare_cash(model, ledger)?;
     super::payments::compare_payments(model, ledger)?;
+    super::interbank::compare(model, ledger)?;
     super::encumbered::compare_encumbered(model, ledger)?;
     super::inclusive::compare_persons(model, ledger)?;
     super::holders::compare_holders(model, ledger)?;
@@ -104,7 +105,7 @@ fn compare_proposals(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     let due = proposals.chain(model.next_offer_end()).chain(model.next_freeze_end());
     let due = due.chain(model.next_voucher_due()).chain(model.next_repo_due());
     let due = due.chain(model.applying_file().map(|_| model.now));
-    let due = due.chain(model.next_undertaking_due()).min();
+    let due = due.chain(model.next_undertaking_due()).chain(model.next_day_step_due()).min();
     same(|| "next that is due".to_owned(), &due, &ledger.next_due())?;
     same(|| "open proposals".to_owned(), &expected, &found)
 }

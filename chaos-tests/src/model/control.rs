@@ -166,6 +166,7 @@ impl Model {
         self.repos_due();
         self.apply_due_part();
         self.try_due_undertakings();
+        self.advance_day();
         Ok(Receipt::Done)
     }
 }

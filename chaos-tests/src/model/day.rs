@@ -97,6 +97,13 @@ impl Day {
         self.deals.push(deal);
     }
 
+    /// Until the next manifest, neither the obligations nor the prices are settled.
+    pub(super) fn dispute(&mut self, reason: &str) {
+        (self.state, self.clearing) = (DayState::Disputed, None);
+        self.board.iter_mut().flat_map(BTreeMap::values_mut).for_each(|l| l.settled = false);
+        self.dispute_reason = reason.to_owned();
+    }
+
     /// The trades that count: not voided.
     pub(super) fn counted(&self) -> Vec<&Trade> {
         self.deals.iter().filter(|deal| deal.counts()).map(|deal| &deal.trade).collect()
@@ -185,7 +192,7 @@ impl Day {
     }
 
     /// Who owes what, and its canonical hash.
-    fn clear(&self, with_voided: bool) -> Clearing {
+    pub(super) fn clear(&self, with_voided: bool) -> Clearing {
         let mut banks: BTreeMap<BankId, (i128, i128)> = BTreeMap::new();
         let mut goods: BTreeMap<(u32, [u8; 8]), i128> = BTreeMap::new();
         let mut cash: BTreeMap<(u32, u16), i128> = BTreeMap::new();
@@ -233,7 +240,11 @@ impl Day {
 }
 
 impl Model {
-    pub(super) fn open_day(&mut self, date: Date, topup_window_ms: i64) -> Outcome {
+    pub(super) fn check_opening(
+        &self,
+        date: Date,
+        topup_window_ms: i64,
+    ) -> Result<(), super::Refused> {
         if topup_window_ms <= 0 {
             return refuse(Reason::NotPositive, "topup_window_ms");
         }
@@ -250,12 +261,26 @@ impl Model {
             if date <= *last {
                 return refuse(Reason::DayOrder, "date");
             }
-            if day.state != DayState::Final {
+            if day.state != DayState::Final && !self.can_finish(*last) {
                 return refuse(Reason::PreviousDayUnresolved, "date");
             }
-            if !day.objections.is_empty() {
-                return refuse(Reason::ObjectionOpen, "date");
-            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn open_day(&mut self, date: Date, topup_window_ms: i64) -> Outcome {
+        let is_same =
+            |day: &Day| day.state == DayState::Open && day.topup_window_ms == topup_window_ms;
+        let previous = self.days.range(..date).next_back().map(|(date, day)| (*date, day.state));
+        let follows_automatic_day =
+            previous.zip(self.automatic_day).is_some_and(|(a, b)| a.0 == b.0);
+        if follows_automatic_day && self.days.get(&date).is_some_and(is_same) {
+            return self.day_receipt(date);
+        }
+        self.check_opening(date, topup_window_ms)?;
+        if let Some((last, DayState::Delivered)) = previous {
+            self.note("automatic day: finished by the next opening");
+            self.finish_day(last)?;
         }
         self.positions.release_pending_in();
         let day = Day {
@@ -311,11 +336,7 @@ impl Model {
         if ours == Some(sha256) {
             day.state = DayState::Confirmed;
         } else {
-            day.state = DayState::Disputed;
-            // Until the next manifest neither obligations nor prices are settled.
-            day.clearing = None;
-            day.board.iter_mut().flat_map(BTreeMap::values_mut).for_each(|l| l.settled = false);
-            day.dispute_reason = "HASH_MISMATCH".to_owned();
+            day.dispute("HASH_MISMATCH");
         }
         self.day_receipt(date)
     }

@@ -11,7 +11,7 @@ use super::restrictions::Sale;
 use super::{Model, Outcome, Planted, Refused, refuse};
 
 impl Model {
-    fn check_deliverable(&self, trade: &Trade) -> Result<(), HeldReason> {
+    pub(super) fn check_deliverable(&self, trade: &Trade) -> Result<(), HeldReason> {
         let (quantity, fen) = (i128::from(trade.quantity.0), amount(trade));
         let is_frozen = |party| self.is_frozen(party) && !self.plants(Planted::FrozenAccountTrades);
         if is_frozen(trade.seller) {
@@ -111,7 +111,7 @@ impl Model {
             self.expire_reservations();
         }
         if completes {
-            self.instruct_interbank_amounts();
+            self.instruct_interbank_amounts(date);
         }
         Ok(Receipt::Delivered { from_sequence: from, trade_count: all as u64, results })
     }

@@ -56,14 +56,19 @@ impl Model {
         }
     }
 
-    pub(super) fn instruct_interbank_amounts(&mut self) {
-        self.instructed_interbank =
-            self.banks.iter().map(|(id, bank)| (*id, bank.interbank.iter().sum())).collect();
+    pub(super) fn instruct_interbank_amounts(&mut self, date: Date) {
+        for id in self.banks.keys().copied().collect::<Vec<_>>() {
+            let booked: i128 = self.banks[&id].interbank.iter().sum();
+            let open = booked - self.instructed_interbank.get(&id).unwrap_or(&0);
+            self.issue_instruction(id, date, registry_ledger::TradeNumber(0), open);
+        }
     }
 
-    pub(super) fn instruct_held_trade(&mut self, trade: &Trade) {
-        *self.instructed_interbank.entry(trade.buyer_bank).or_default() -= amount(trade);
-        *self.instructed_interbank.entry(trade.seller_bank).or_default() += amount(trade);
+    pub(super) fn instruct_held_trade(&mut self, date: Date, trade: &Trade) {
+        if trade.buyer_bank != trade.seller_bank {
+            self.issue_instruction(trade.buyer_bank, date, trade.number, -amount(trade));
+            self.issue_instruction(trade.seller_bank, date, trade.number, amount(trade));
+        }
     }
 
     /// The balance of a bank that has executed all of its instructions.

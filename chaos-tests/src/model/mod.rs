@@ -14,6 +14,7 @@
 
 mod actors;
 mod auctions;
+mod automatic_day;
 mod calendar;
 mod carry_over;
 mod cases;
@@ -46,6 +47,7 @@ mod holders;
 mod inclusive;
 mod instructions;
 mod insurers;
+mod interbank;
 mod locks;
 mod officers;
 mod offsets;
@@ -178,6 +180,9 @@ pub struct Model {
     /// What the reserve delivered for a seller, and with a minus what came back.
     lent_tonnes: Vec<(AccountId, InstrumentCode, i128)>,
     fees_paid_through: BTreeMap<AccountId, Date>,
+    /// The last day that the exchange left to the ledger, and when it did so.
+    automatic_day: Option<(Date, LedgerTime)>,
+    interbank_payments: Vec<interbank::InterbankPayment>,
     /// The amount that reversals add to each account's next charge of trading fees.
     fee_adjustments: BTreeMap<AccountId, i128>,
     earlier_totals: BTreeMap<InstrumentCode, EarlierTotals>,
@@ -371,6 +376,11 @@ impl Model {
             Command::SubmitTrades(chunk) => self.submit_trades(chunk),
             Command::SubmitManifest { date, manifest } => self.submit_manifest(*date, manifest),
             Command::ClearDay(date) => self.clear_day(*date),
+            Command::OpenNextDay(date) => self.open_next_day(*date),
+            Command::SettleDay { date, clearing_sha256 } => {
+                self.settle_day(*date, *clearing_sha256)
+            }
+            Command::ConfirmInstruction(confirmation) => self.confirm_instruction(confirmation),
             Command::ConfirmClearing { date, clearing_sha256 } => {
                 self.confirm_clearing(*date, *clearing_sha256)
             }

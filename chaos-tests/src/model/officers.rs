@@ -82,6 +82,10 @@ impl Model {
         if !day.objections.is_empty() {
             return refuse(Reason::ObjectionOpen, "date");
         }
+        self.make_final(date)
+    }
+
+    pub(super) fn make_final(&mut self, date: Date) -> Outcome {
         self.average_delivered_trades(date);
         let day = self.day_mut(date);
         day.state = DayState::Final;

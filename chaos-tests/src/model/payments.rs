@@ -52,7 +52,7 @@ impl Model {
         let Some(booked_as) = booked_as else {
             return self.give_away(actor, place, booking);
         };
-        if place.is_some() && !self.plants(Planted::PaymentBookedTwice) {
+        if self.is_reference_used(bank, reference) && !self.plants(Planted::PaymentBookedTwice) {
             return refuse(Reason::PaymentBooked, "bank_reference");
         }
         let receipt = self.decide(actor, booking)?;
@@ -60,6 +60,28 @@ impl Model {
         let (reference, booked_at) = (reference.clone(), self.now);
         self.payments.push(Paid { bank, reference, booked_at, booked_as, given: Vec::new() });
         Ok(receipt)
+    }
+
+    fn is_reference_used(&self, bank: BankId, reference: &BankReference) -> bool {
+        let digits = |it: &BankReference| it.as_str().trim_start_matches('0').to_owned();
+        self.payments.iter().any(|it| it.bank == bank && digits(&it.reference) == digits(reference))
+    }
+
+    /// Uses up the reference of a payment from other banks, in place of its earlier reference.
+    pub(super) fn use_reference(
+        &mut self,
+        bank: BankId,
+        reference: &BankReference,
+        earlier: Option<&BankReference>,
+    ) -> Result<(), super::Refused> {
+        if self.is_reference_used(bank, reference) {
+            return refuse(Reason::PaymentBooked, "bank_reference");
+        }
+        self.payments.retain(|it| it.bank != bank || Some(&it.reference) != earlier);
+        let (reference, booked_at, booked_as) =
+            (reference.clone(), self.now, BookedAs::Settlement {});
+        self.payments.push(Paid { bank, reference, booked_at, booked_as, given: Vec::new() });
+        Ok(())
     }
 
     /// Money in suspense goes to its owner or back, out of one payment.

@@ -21,6 +21,8 @@ pub enum Planted {
     VoidedTradeCleared,
     /// A re-sent delivery step delivers again what was held.
     HeldRetriedByDelivery,
+    /// A held trade of an automatic day waits for the deadline, although its top-up has arrived.
+    TopUpIsNotNoticed,
     /// Who proposed may approve.
     MakerApproves,
     /// The hash of what was proposed lets another content pass.
@@ -332,6 +334,7 @@ impl Planted {
         Self::ResentChunkRecounted,
         Self::VoidedTradeCleared,
         Self::HeldRetriedByDelivery,
+        Self::TopUpIsNotNoticed,
         Self::MakerApproves,
         Self::OtherContentApproved,
         Self::RefusedBooksKeptInPart,

@@ -14,7 +14,7 @@ use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 /// What a new trade has to get along with.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Before {
-    known: BTreeMap<TradeNumber, Trade>,
+    pub(super) known: BTreeMap<TradeNumber, Trade>,
     /// Those of auctions that are not voided.
     pub(super) auctioned: Vec<Trade>,
     tonnes: i128,
@@ -236,13 +236,21 @@ impl Model {
         replacement: Option<&Trade>,
         reason: &str,
     ) -> Outcome {
-        let day = self.day_in(date, &[DayState::Disputed])?;
+        let day = self.live_day(date, "date")?;
+        if day.cursor > 0 || [DayState::Delivered, DayState::Final].contains(&day.state) {
+            return refuse(Reason::DayState, "date");
+        }
         check_text(reason, 200, "reason")?;
         let Some(place) = day.deals.iter().position(|deal| deal.trade.number == number) else {
             return refuse(Reason::UnknownTrade, "trade_number");
         };
         if day.deals[place].immediate || day.deals[place].status != TradeStatus::Accepted {
             return refuse(Reason::UnknownTrade, "trade_number");
+        }
+        let sale = day.deals[place].trade;
+        let proceeds = super::pre_trade::Reservable::Money(sale.seller_bank);
+        if day.state == DayState::Open && self.proceeds_expected_by(sale.seller, proceeds) > 0 {
+            return refuse(Reason::DayState, "date");
         }
         if let Some(trade) = replacement {
             if trade.number != number {
@@ -260,6 +268,9 @@ impl Model {
             None => day.deals[place].status = TradeStatus::Voided,
         }
         day.before = Before::of(day, None);
+        if ![DayState::Open, DayState::Disputed].contains(&day.state) {
+            day.dispute("AMENDED");
+        }
         self.day_receipt(date)
     }
 }

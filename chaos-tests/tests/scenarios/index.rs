@@ -20,6 +20,7 @@ topic! { bank_import:
     a_dated_payout_explains_only_its_own_day
     a_doubtful_credit_names_the_day_with_its_amount
     a_lone_part_of_a_settlement_payment_waits
+    a_payment_between_banks_is_matched_by_its_number
     a_payment_that_may_be_booked_waits_for_review
     a_reference_in_another_form_is_not_booked_again
     a_reference_of_an_earlier_year_is_found
@@ -28,6 +29,8 @@ topic! { bank_import:
     a_settlement_payment_is_counted_once
     a_settlement_payment_is_matched_in_one_import
     a_statement_of_another_account_is_refused
+    a_wrong_confirmation_creates_no_money
+    an_import_reads_no_earlier_payment
     an_undated_booking_explains_only_one_credit
     only_the_bank_books_a_statement
     payments_are_booked_exactly_once
@@ -47,10 +50,12 @@ topic! { cash:
     a_retry_survives_a_jump_of_the_clock
     a_short_bank_holds_withdrawals
     a_wrong_deposit_changes_nothing
+    an_unpaid_fee_is_kept_back_and_collected
     control_accounts_record_money_outside_trades
     one_committed_account_does_not_stop_the_fees
     only_the_bank_answers_a_withdrawal
     payment_instructions_add_up_to_zero
+    statements_and_reconciliations_take_a_date
 }
 
 topic! { compliance:
@@ -93,6 +98,7 @@ topic! { corrections:
     a_reversed_taking_restores_the_lock
     a_steel_firm_gets_its_excess_surrender_back
     a_trade_is_reversed_after_an_objection
+    a_trade_of_an_earlier_day_is_corrected
     a_wrong_confirmation_reopens_the_withdrawal
     a_wrong_deposit_is_reversed_once
     money_returns_to_suspense
@@ -248,13 +254,17 @@ topic! { roster:
 topic! { settlement:
     a_closed_account_cannot_object
     a_disputed_day_receives_an_omitted_trade
+    a_forgotten_held_trade_does_not_stop_the_next_day
     a_mistyped_hash_disputes_nothing
+    a_trade_is_amended_until_its_delivery
     a_wrong_chunk_changes_nothing
     a_wrong_file_disputes_a_day_only_on_request
     a_wrong_file_does_not_close_a_day
     a_wrong_step_of_a_day_changes_nothing
     a_wrong_trade_changes_nothing
     auctions_and_defaults_are_settled_charged_and_carried_over
+    the_exchange_settles_a_day_alone
+    the_ledger_ends_held_trades_by_itself
 }
 
 topic! { strict:

@@ -529,6 +529,16 @@ impl Books {
         Ok(())
     }
 
+    /// Adds a corrected trade to an account's net sales of its day.
+    pub(crate) fn add_past_sale(
+        &mut self,
+        account: u64,
+        (date, instrument): (Date, Instrument),
+        tonnes: i64,
+    ) {
+        self.past_sales.entry((account, instrument)).or_default().add(date, tonnes);
+    }
+
     /// Returns an account's net sales from `from` to `to` inclusive, counting only vintages earlier
     /// than `before`.
     pub(crate) fn net_sold(&self, account: u64, before: u64, from: Date, to: Date) -> i128 {

@@ -3,4 +3,5 @@
 pub(crate) mod dues;
 pub(crate) mod events;
 pub(crate) mod fees;
+pub(crate) mod instructions;
 pub(crate) mod payments;

@@ -4,9 +4,9 @@
 use registry_wording::text;
 
 use super::finding::{CheckResult, Violation, same};
-use super::id_offset::IdOffset;
 use super::journal::code::ClusterChange;
 use super::journal::event::{Event, EventKind, topic_events};
+use super::numbering::IdOffset;
 use super::state::stored_books::kept;
 
 topic_events! {
@@ -56,6 +56,9 @@ pub(crate) const RULES_KNOWN: u32 = 17;
 /// First rules version without modes. The optional controls always apply, a bank's staff need a
 /// colleague, a registered key must be used, and a future year has no emissions.
 pub(crate) const NO_MODES: u32 = 17;
+/// First rules version in which the ledger settles a day by itself, a trade can be corrected
+/// without a dispute or an objection, and the payments between banks have numbers.
+pub(crate) const AUTOMATIC_DAYS: u32 = 17;
 
 /// First rules version with dated parameters, per-year eligible vintages, a limit on
 /// pre-allocation, and surrender by others on a firm's behalf.

@@ -24,7 +24,8 @@ mod reversals;
 mod reversed_trade;
 mod security;
 mod time_setback;
-mod trade_reversals;
+mod trade_corrections;
+pub(crate) mod trade_reversals;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -58,6 +59,7 @@ pub(crate) struct Controls {
     pub(crate) ceilings: BTreeMap<u64, i64>,
     pub(crate) balances: DatedBalances,
     pub(crate) trade_reversals: TradeReversals,
+    pub(crate) instructions: crate::cash::instructions::Instructions,
     /// Sale proceeds that are locked as security for allowances owed to the reserve, by account,
     /// instrument and bank.
     locked_proceeds: BTreeMap<(u64, Instrument, u64), LockedProceeds>,
@@ -73,7 +75,7 @@ pub(crate) struct Controls {
 }
 
 kept!(
-    Controls: reversals, documents, identities, securities, ceilings, balances, trade_reversals,
+    Controls: instructions, reversals, documents, identities, securities, ceilings, balances, trade_reversals,
     locked_proceeds, reservations, bookings, loans, delivered_prices_fen, allowances,
     second_person_banks, roster
 );
@@ -135,6 +137,7 @@ impl Auditor {
             EventKind::TradeReversed { date, trade, .. } => {
                 return self.reverse_trade(event, *date, *trade);
             }
+            EventKind::TradeCorrected { .. } => return self.correct_trade(event),
             EventKind::ProceedsLocked { .. }
             | EventKind::ProceedsUnlocked { .. }
             | EventKind::LockedProceedsTaken { .. } => {

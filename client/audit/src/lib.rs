@@ -26,7 +26,6 @@ pub mod exceptions;
 mod finding;
 mod freeze;
 mod holder;
-mod id_offset;
 mod inclusive;
 mod instrument;
 mod journal;

@@ -100,6 +100,7 @@ impl Auditor {
                 | EventKind::WithdrawalRequested { .. }
                 | EventKind::RepoOpened { .. }
                 | EventKind::TradeReversed { .. }
+                | EventKind::TradeCorrected { .. }
         );
         let is_bound_since_12 = matches!(
             event.what,

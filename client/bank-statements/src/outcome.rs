@@ -17,7 +17,7 @@ pub enum Outcome {
     Debit,
     /// A debit that matches a payout in the registry.
     PaidOut,
-    /// The bank's net payment for a settlement day, which the registry counted at the delivery.
+    /// A confirmed payment between banks, which the registry counted at the delivery.
     Settlement,
     /// The entry is still pending at the bank, or has failed there.
     NotFinal,
@@ -115,8 +115,8 @@ const UNSPLIT_BATCH: &str = "This is the total of a batch, whose payments may al
     together with the file that lists all of them. Do not book the total.";
 const OUTSIDE_PERIOD: &str = "The entry's date is outside the statement's period, or has not begun. Import the \
     statement of that date when the bank issues it.";
-const UNEXPLAINED_DEBIT: &str = "No withdrawal or payout in the registry matches this debit. If it pays a day's `cash \
-     instructions`, import it again with all statements since that day. Otherwise ask the bank.";
+const UNEXPLAINED_DEBIT: &str =
+    "No withdrawal or payout in the registry matches this debit. Ask the bank.";
 
 impl ReviewReason {
     /// Returns the reason code and its explanation. No explanation may suggest a booking without
@@ -172,10 +172,10 @@ impl ReviewReason {
             Self::PossiblySettlement { day } => (
                 "POSSIBLY_SETTLEMENT",
                 sentence!(
-                    "This may be a payment for settlement day {day}, which is already counted. \
-                     Import it again with all statements since that day, or compare it with `cash \
-                     instructions` for that day and later days. Only if it is new money, book it \
-                     with `cash deposit` and its --bank-reference."
+                    "This may be a payment between banks for settlement day {day}, which is already \
+                     counted. If `cash instructions` lists it, confirm it with `cash \
+                     confirm-instruction`. Only if it is new money, book it with `cash deposit` and \
+                     its --bank-reference."
                 ),
             ),
             Self::PeriodReconciled { reported } => (

@@ -74,15 +74,6 @@ pub fn decide<'s>(
     Ok(items)
 }
 
-/// Sets aside for review each credit that is dated after `today`, which is the registry's current
-/// day. That money has not arrived yet.
-pub fn hold_future_credits(items: &mut [Item<'_>], today: Date) {
-    for item in items.iter_mut().filter(|item| item.outcome.is_booking() && item.entry.date > today)
-    {
-        (item.outcome, item.account) = (Outcome::Review(ReviewReason::OutsidePeriod), None);
-    }
-}
-
 fn is_reversal(entry: &Entry) -> bool {
     entry.is_reversal || entry.texts.iter().any(|text| mentions_reversal(text))
 }

@@ -40,6 +40,9 @@ fn for_message(id: &str) -> Option<&'static str> {
         "cash.payment_short" | "controls.fees_short" | "controls.booking_partly_used" => {
             "find the bookings that used this money with `events list --bank`, and reverse a wrong one first"
         }
+        "cash.instruction_differs" | "cash.unknown_instruction" => {
+            "nothing was confirmed; take the number and the amount from `cash instructions`"
+        }
         "compliance.allocation_being_recalled" => {
             "use `compliance pending-recall --quantity 0`, then approve the reversal again"
         }
@@ -440,6 +443,7 @@ pub(crate) fn for_reason(
         "ORDER_EXISTS" => "see the reserved orders: `pre-trade orders`",
         "RESERVED_FOR_ORDERS" | "NOT_RESERVED" => "see what is reserved: `pre-trade show`",
         "BANK_SHORT" => "ask the bank or the registry when the balance will be reconciled",
+        "FEES_OWED" => "withdraw less, so that the trading fees stay in the account",
         "RESERVE_OWED" => {
             "first repay the debt to the reserve: `cash reserve repay` for money, `cash \
              return-tonnes` for allowances"

@@ -67,6 +67,11 @@ pub fn bank_filter(named: u32, global: &Global) -> Result<u32> {
     code_filter(named, "bank", global)
 }
 
+/// Returns whether the caller is the exchange.
+pub fn is_exchange(global: &Global) -> Result<bool> {
+    Ok(name_in_role("exchange", global)?.is_some())
+}
+
 /// Returns the province by which a list is filtered. Without a filter (0), a province gets its own
 /// code.
 pub fn province_filter(named: u32, global: &Global) -> Result<u32> {

@@ -519,6 +519,7 @@ impl MarketCommand {
             | Self::GeneratePopulation(_)
             | Self::GenerateDay(_)
             | Self::Bank(BankCommand::Layout(_))
+            | Self::Query(QueryCommand::Statements(_))
             | Self::Template(_) => true,
             Self::Cash(CashCommand::Instructions(of)) => of.writes_a_file(),
             Self::Query(QueryCommand::Statement(of)) => of.writes_a_file(),

@@ -1,12 +1,13 @@
 //! The client of a settlement bank: its queries, and the operations that only a bank may perform.
 
 use registry_proto::registry::{
-    ApproveReply, ApproveRequest, Bank, ConfirmWithdrawalRequest, Consistency, ControlReply,
-    DailyPrice, DeclareDefaultRequest, DeclineRequest, DepositReply, DepositRequest,
-    DepositToSuspenseRequest, FundReserveRequest, GetDailyPriceRequest, ListBanksRequest,
-    PledgeReply, PledgeRequest, PotsReply, ProposeReply, ProposeRequest, RedeemVoucherRequest,
-    RejectWithdrawalRequest, ReleasePledgeRequest, ReportBalanceReply, ReportBalanceRequest,
-    TakeProceedsReply, TakeProceedsRequest, VoucherReply, WithdrawRequest, WithdrawalReply,
+    ApproveReply, ApproveRequest, Bank, ConfirmInstructionReply, ConfirmInstructionRequest,
+    ConfirmWithdrawalRequest, Consistency, ControlReply, DailyPrice, DeclareDefaultRequest,
+    DeclineRequest, DepositReply, DepositRequest, DepositToSuspenseRequest, FundReserveRequest,
+    GetDailyPriceRequest, ListBanksRequest, PledgeReply, PledgeRequest, PotsReply, ProposeReply,
+    ProposeRequest, RedeemVoucherRequest, RejectWithdrawalRequest, ReleasePledgeRequest,
+    ReportBalanceReply, ReportBalanceRequest, TakeProceedsReply, TakeProceedsRequest, VoucherReply,
+    WithdrawRequest, WithdrawalReply,
 };
 
 use crate::error::ClientError;
@@ -48,6 +49,8 @@ impl BankClient {
         reject_withdrawal(RejectWithdrawalRequest) -> WithdrawalReply;
         /// Reports the balance that the bank holds at the end of a day.
         report_balance(ReportBalanceRequest) -> ReportBalanceReply;
+        /// Confirms a payment between banks by its instruction's number.
+        confirm_instruction(ConfirmInstructionRequest) -> ConfirmInstructionReply;
     }
 
     write_calls! { pledge_service:

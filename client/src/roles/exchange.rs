@@ -3,7 +3,7 @@
 
 use registry_proto::registry::{
     AmendTradeRequest, AnnounceAuctionReply, AnnounceAuctionRequest, ConfirmClearingRequest,
-    ControlReply, DayReply, DeliverDayReply, ProposeReply, ProposeRequest,
+    ControlReply, DayReply, DayRequest, DeliverDayReply, ProposeReply, ProposeRequest,
     ReleaseReservationsRequest, ReservationReply, ReserveRequest, SellPledgedRequest,
     SettleTradeReply, SettleTradeRequest, SubmitManifestRequest, SubmitTradesReply, Trade,
     WithdrawRequest,
@@ -32,7 +32,9 @@ impl ExchangeClient {
         submit_manifest(SubmitManifestRequest) -> DayReply, signed as SubmitManifest;
         /// Submits the clearing hash that the exchange computed from its own books.
         confirm_clearing(ConfirmClearingRequest) -> DayReply;
-        /// Replaces or voids one trade while the day is disputed.
+        /// Opens the next trading day, or returns the day if it already exists.
+        open_next_day(DayRequest) -> DayReply;
+        /// Replaces or voids one trade before the delivery begins.
         amend_trade(AmendTradeRequest) -> DayReply;
     }
 

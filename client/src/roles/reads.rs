@@ -2,8 +2,9 @@
 
 use registry_proto::registry::{
     Account, Candle, ClearingReply, Consistency, DayReply, EventFilter, FindAccountsReply,
-    FindAccountsRequest, FindPledgesReply, FindPledgesRequest, GetAccountReply, GetAccountRequest,
-    GetBalancesAtReply, GetBalancesAtRequest, GetCarryOverLimitReply, GetCarryOverLimitRequest,
+    FindAccountsRequest, FindPaymentsReply, FindPaymentsRequest, FindPledgesReply,
+    FindPledgesRequest, GetAccountReply, GetAccountRequest, GetBalancesAtReply,
+    GetBalancesAtRequest, GetCarryOverLimitReply, GetCarryOverLimitRequest,
     GetComplianceSummaryReply, GetComplianceSummaryRequest, GetConsentedObligationsReply,
     GetConsentedObligationsRequest, GetDailyPriceReply, GetDailyPriceRequest, GetDailyReportReply,
     GetDailyReportRequest, GetDayRequest, GetInclusiveAccountReply, GetInclusiveAccountRequest,
@@ -74,6 +75,8 @@ impl ReadClient {
         list_withdrawals(ListWithdrawalsRequest) -> ListWithdrawalsReply;
         /// Returns the balances that banks must hold, and the balances that they reported.
         get_reconciliation(GetReconciliationRequest) -> GetReconciliationReply;
+        /// Returns which of a bank's references are booked.
+        find_payments(FindPaymentsRequest) -> FindPaymentsReply;
     }
 
     read_calls! { instrument_service:
@@ -336,13 +339,15 @@ impl ReadClient {
         &self,
         request: GetReconciliationRequest,
     ) -> Result<GetReconciliationReply, ClientError> {
-        let first = GetReconciliationRequest { after_account_id: 0, after_bank_id: 0, ..request };
+        let first =
+            GetReconciliationRequest { after_account_id: 0, after_bank_id: 0, ..request.clone() };
         let mut reply = self.get_reconciliation(first).await?;
         let mut claims = std::mem::take(&mut reply.claims);
         while reply.next_after_account_id != 0 {
             let (after_account_id, after_bank_id) =
                 (reply.next_after_account_id, reply.next_after_bank_id);
-            let next = GetReconciliationRequest { after_account_id, after_bank_id, ..request };
+            let next =
+                GetReconciliationRequest { after_account_id, after_bank_id, ..request.clone() };
             reply = self.get_reconciliation(next).await?;
             claims.append(&mut reply.claims);
         }

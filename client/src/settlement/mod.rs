@@ -6,3 +6,4 @@ pub(crate) mod settle;
 #[cfg(test)]
 mod settle_tests;
 pub(crate) mod submit;
+pub(crate) mod whole_day;

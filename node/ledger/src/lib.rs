@@ -83,9 +83,10 @@ mod validation;
 
 pub use crate::settlement::account_trades::{decode_trades, encode_trades};
 pub use cash::{
-    BANK_REFERENCE_LIMIT, BankEntry, BankReference, BookedAs, ControlAccounts, ControlPayments,
-    LockedProceeds, OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, Payment, PaymentDay,
-    PaymentInstructions, PaymentLine, ReportedBalance, Security, WithdrawalFilter,
+    BANK_REFERENCE_LIMIT, BankEntry, BankReference, BookedAs, Confirmation, ControlAccounts,
+    ControlPayments, Instruction, InstructionNumber, LockedProceeds, OPEN_WITHDRAWALS_LIMIT,
+    OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine, ReportedBalance,
+    Security, WithdrawalFilter,
 };
 pub use cluster::{
     ClusterChange, ClusterCommand, ClusterMember, CutOff, Layout, NodeDescription, OneCity,
@@ -121,7 +122,7 @@ pub use controls::outcomes::{
 };
 pub use controls::{
     AllowanceBooking, AllowanceBookingKind, AllowanceRecords, BookingDetails, ControlsCommand,
-    IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
+    CorrectedTrade, IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
 };
 pub use correction::Correction;
 pub use emissions::{
@@ -203,8 +204,8 @@ pub use rules::{FIRST_RULES, RULES_KNOWN, SAFE_BY_DEFAULT};
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::day_store::{DayVersion, EvictedDay, FetchedDay};
 pub use settlement::limits::{
-    DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, OBJECTIONS_LIMIT,
-    TOPUP_WINDOW_LIMIT_MS, TRADES_PER_CHUNK_LIMIT,
+    DEFAULT_TOPUP_WINDOW_MS, DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT,
+    OBJECTIONS_LIMIT, TOPUP_WINDOW_LIMIT_MS, TRADES_PER_CHUNK_LIMIT,
 };
 pub use settlement::shorten::TOPUP_NOTICE_MS;
 pub use settlement::trade_requests::{TradeRequest, TradeRequests};

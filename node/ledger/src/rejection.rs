@@ -510,6 +510,8 @@ reasons! {
     ApplicationUsed = 329, "APPLICATION_USED";
     /// Only a colleague or an officer may suspend this person.
     NotColleague = 330, "NOT_COLLEAGUE";
+    /// The withdrawal would leave too little for the account's unpaid trading fees.
+    FeesOwed = 331, "FEES_OWED";
 }
 
 pub(crate) mod messages {

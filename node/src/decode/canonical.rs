@@ -26,7 +26,7 @@ use registry_ledger::amount::{format_yuan, parse_yuan};
 use registry_ledger::{BankReference, Figure};
 use registry_proto::registry::TradeChunk;
 
-use super::{fields, inclusive, parameters, repo, settlement, wire};
+use super::{fields, inclusive, parameters, repo, wire};
 
 /// How the values of a request's field are compared, in order to recognise a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,7 +78,7 @@ const REQUEST_FIELD: &str = "request";
 fn default_of(field: &str) -> Option<i64> {
     match field {
         "time_to_live_ms" => Some(fields::DEFAULT_TIME_TO_LIVE_MS),
-        "topup_window_ms" => Some(settlement::DEFAULT_TOPUP_WINDOW_MS),
+        "topup_window_ms" => Some(registry_ledger::DEFAULT_TOPUP_WINDOW_MS),
         "valid_for_ms" => Some(inclusive::DEFAULT_VALID_FOR_MS),
         "grace_ms" => Some(repo::DEFAULT_GRACE_MS),
         _ => None,

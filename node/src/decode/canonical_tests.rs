@@ -153,6 +153,9 @@ fn text(message: &str, name: &str, written: Written) -> &'static str {
     if name == "value" || FIGURES.contains(&&*format!("{message}.{name}")) {
         return if written == Written::Otherwise { "07.50" } else { "7.5" };
     }
+    if name == "instruction_number" {
+        return "PAY-20211216-0";
+    }
     if name == "bank_reference" {
         return if written == Written::Otherwise { "ab－１２ 34" } else { "AB-1234" };
     }

@@ -1,7 +1,8 @@
 //! Decodes commands for settlement banks and cash.
 
 use registry_ledger::{
-    BankEntry, BankId, BankReference, Command, Fen, Reason, Rejection, TradeNumber, amount,
+    BankEntry, BankId, BankReference, Command, Confirmation, Fen, InstructionNumber, Reason,
+    Rejection, TradeNumber, amount,
 };
 use registry_proto::registry::{
     self, AllocateSuspenseRequest, ChargeFeeRequest, ChargeTradingFeesRequest,
@@ -54,6 +55,22 @@ pub(crate) fn confirm(message: &ConfirmWithdrawalRequest) -> Result<Command, Rej
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let withdrawal = fields::number(message.withdrawal_id, "withdrawal_id")?;
     dated(message.bank_entry.as_ref(), bank, Command::ConfirmWithdrawal { bank, withdrawal })
+}
+
+pub(crate) fn confirm_instruction(
+    message: &registry::ConfirmInstructionRequest,
+) -> Result<Command, Rejection> {
+    let Some(number) = InstructionNumber::parse(&message.instruction_number) else {
+        let message = messages::invalid_instruction_number();
+        return Err(Rejection::new(Reason::Malformed, "instruction_number", message));
+    };
+    Ok(Command::ConfirmInstruction(Confirmation {
+        bank: fields::bank(message.bank_id, "bank_id")?,
+        number,
+        amount: amount::parse_yuan(&message.amount_yuan, "amount_yuan")?,
+        reference: BankReference::parse(&message.bank_reference)?,
+        bank_date: fields::date(&message.bank_date, "bank_date")?,
+    }))
 }
 
 pub(crate) fn reject(message: &RejectWithdrawalRequest) -> Result<Command, Rejection> {

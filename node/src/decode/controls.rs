@@ -167,6 +167,16 @@ pub(crate) fn trade_reversal(message: &proto::TradeReversal) -> Decoded {
     }))
 }
 
+pub(crate) fn trade_correction(message: &proto::TradeCorrection) -> Decoded {
+    let Some(wire) = &message.trade else { return fields::missing("trade") };
+    let trade = super::settlement::trade::trade(&wire.into());
+    Ok(Command::Controls(ControlsCommand::CorrectTrade {
+        date: fields::date(&message.date, "date")?,
+        trade: Box::new(trade.map_err(|refused| fields::inside("trade", refused))?),
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
 pub(crate) fn carried_entitlements(message: &proto::CarriedEntitlements) -> Decoded {
     let lines = message.lines.iter().enumerate().map(|(index, line)| {
         carried_steps(line)

@@ -2,6 +2,7 @@
 
 registry_ledger::messages! {
     "decode";
+    invalid_instruction_number() = "an instruction's number has the form PAY-20211216-0";
     bank_id_out_of_range(bank_id: Integer) = "bank_id = {bank_id}: category codes are 100 to 999";
     figure_negative(field: Text, amount: Text) = "{field} is {amount}: must not be less than 0";
     offset_not_ccer() = "an offset is of CCER; name that, or leave the offset out";

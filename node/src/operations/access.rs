@@ -55,6 +55,7 @@ const OTHER_CALLS: &[Rule] = &[
     ),
     client("registry.v1.CashService/ListWithdrawals", &[REGISTRY, AUDITOR, BANK_OWN, FIRM_OWN]),
     client("registry.v1.CashService/GetReconciliation", &[REGISTRY, AUDITOR, BANK_OWN]),
+    client("registry.v1.CashService/FindPayments", &[REGISTRY, AUDITOR, BANK_OWN]),
     client("registry.v1.CashService/GetPaymentInstructions", &[REGISTRY, AUDITOR, BANK_OWN]),
     client("registry.v1.InstrumentService/ListInstruments", DAY_READERS),
     client("registry.v1.SettlementService/GetClearing", DAY_READERS),
@@ -88,8 +89,14 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.PriceService/GetDailyPrice", MARKET),
     client("registry.v1.PriceService/ListDailyPrices", MARKET),
     client("registry.v1.PriceService/GetPriceBoard", MARKET),
-    client("registry.v1.EventService/ListEvents", &[REGISTRY, AUDITOR, BANK_OWN, FIRM_OWN]),
-    client("registry.v1.EventService/WatchEvents", &[REGISTRY, AUDITOR, BANK_OWN, FIRM_OWN]),
+    client(
+        "registry.v1.EventService/ListEvents",
+        &[REGISTRY, AUDITOR, EXCHANGE, BANK_OWN, FIRM_OWN],
+    ),
+    client(
+        "registry.v1.EventService/WatchEvents",
+        &[REGISTRY, AUDITOR, EXCHANGE, BANK_OWN, FIRM_OWN],
+    ),
     client("registry.v1.EventService/GetJournal", JOURNAL_READERS),
     client(
         "registry.v1.ControlService/ListProposals",

@@ -149,6 +149,7 @@ fn separation_of_duties() {
             "DepositToSuspense",
             "FundReserve",
             "ReportBalance",
+            "ConfirmInstruction",
             "AcceptPledge",
             "DeclinePledge",
             "ReleasePledge",

@@ -28,7 +28,7 @@ operations! {
     by_leader {
         10 Genesis: cluster::genesis;
         24 DeliverTrades: settlement::deliver_trades, takes long;
-        44 ExpireDue: control::expire_due;
+        44 ExpireDue: control::expire_due, takes long;
         145 ConfirmVoters: cluster::confirm_voters;
         146 RecordRecovery: cluster::record_recovery;
         150 HandOverPolicy: proof::hand_over;
@@ -60,6 +60,8 @@ operations! {
         80 ReturnTonnes: cash::return_tonnes, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id;
         81 ChargeTradingFees: cash::trading_fees, by &[REGISTRY], takes long;
+        82 ConfirmInstruction: cash::confirm_instruction, by &[BANK_OWN],
+            of bank |asked| asked.bank_id;
     }
     InstrumentService {
         15 RegisterInstrument: instrument::register, by &[REGISTRY];
@@ -81,6 +83,8 @@ operations! {
         29 ResolveObjection: settlement::resolve_objection, by &[REGISTRY];
         30 FinalizeDay: settlement::finalize_day, by &[REGISTRY], takes long;
         33 SettleTrade: asked::single_trade, by &[EXCHANGE], with request;
+        35 OpenNextDay: settlement::open_next_day, by &[EXCHANGE], takes long;
+        36 SettleDay: settlement::settle_day, by &[EXCHANGE], takes long;
     }
     // Most pledge rows name no party (`of`), because only the ledger knows the parties of a pledge
     // and can check the caller against them.
@@ -322,4 +326,5 @@ controlled! {
     87 BankSecondPerson: bank_order::second_person, of bank |order| order.bank_id;
     88 PersonReinstatement: roster::reinstatement;
     89 ApplicationApproval: roster::application;
+    90 TradeCorrection: controls::trade_correction;
 }

@@ -8,8 +8,8 @@ use crate::model::{Model, Planted, Refused, refuse};
 /// The debts and the security that the reversal of one trade ends.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Loans {
-    owed_fen: i128,
-    owed_tonnes: i128,
+    pub(super) owed_fen: i128,
+    pub(super) owed_tonnes: i128,
     pub(super) locked_tonnes: i128,
     pub(super) locked_fen: i128,
 }

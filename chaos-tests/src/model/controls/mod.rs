@@ -21,6 +21,7 @@ mod sectors;
 mod security;
 mod time_setback;
 mod topups;
+mod trade_corrections;
 mod trade_reversals;
 
 use std::collections::BTreeMap;
@@ -63,6 +64,8 @@ pub(super) struct ControlsBook {
     balances: Vec<(i64, BTreeMap<BankId, i128>)>,
     pub(super) reporters: BTreeMap<BankId, String>,
     reversed_trades: Vec<(Date, TradeNumber)>,
+    /// The trades that corrections have booked, and that are not reversed.
+    corrected_trades: Vec<(Date, super::day::Deal)>,
     /// The reserve's loans of money, each with its trade, until the buyer's debt is zero.
     pub(super) money_loans: Vec<(Trade, i128)>,
     /// The reserve's loans of allowances, each with its trade, until the seller's debt is zero.
@@ -92,6 +95,9 @@ impl Model {
             }
             ControlsCommand::ReverseTrade { date, number, document } => {
                 self.reverse_trade(*date, *number, document)
+            }
+            ControlsCommand::CorrectTrade { date, trade, document } => {
+                self.correct_trade(*date, trade.number, Some(**trade), document)
             }
             ControlsCommand::CarryEntitlements { lines, document } => {
                 self.carry_entitlements(lines, document)

@@ -106,7 +106,7 @@ impl Model {
         if !deal.was_delivered() {
             return;
         }
-        self.instruct_held_trade(&deal.trade);
+        self.instruct_held_trade(date, &deal.trade);
         if let Some(today) = self.day_of_late_delivery(date) {
             self.day_mut(date).delivered_late_on = Some(today);
         }

@@ -23,7 +23,10 @@ impl Model {
     ) -> impl Iterator<Item = &'a Deal> {
         let counts_all = self.plants(Planted::ReversedTradeStillCounts);
         let delivered = day.deals.iter().filter(|deal| deal.was_delivered());
-        delivered.filter(move |deal| counts_all || !self.is_reversed(day.date, deal.trade.number))
+        let corrected = self.controls.corrected_trades.iter().filter(|(date, _)| *date == day.date);
+        delivered
+            .filter(move |deal| counts_all || !self.is_reversed(day.date, deal.trade.number))
+            .chain(corrected.map(|(_, deal)| deal))
     }
 
     fn contested_trade(&self, date: Date, number: TradeNumber) -> Result<Trade, Refused> {
@@ -36,7 +39,7 @@ impl Model {
             return refuse(Reason::AlreadyReversed, TRADE);
         }
         if !day.objected.iter().any(|by| [deal.trade.buyer, deal.trade.seller].contains(by)) {
-            return refuse(Reason::UnknownObjection, TRADE);
+            self.check_correctable(date)?;
         }
         Ok(deal.trade)
     }
@@ -48,6 +51,9 @@ impl Model {
         document: &str,
     ) -> Outcome {
         check_text(document, 200, "document")?;
+        if self.corrected(date, number).is_some() {
+            return self.correct_trade(date, number, None, document);
+        }
         let trade = self.contested_trade(date, number)?;
         let Trade { buyer, seller, buyer_bank, seller_bank, instrument, .. } = trade;
         let (tonnes, fen) = (i128::from(trade.quantity.0), amount(&trade));
@@ -95,7 +101,7 @@ impl Model {
     }
 
     /// The tonnes that the buyer gives back from each of its free positions.
-    fn parts_from_buyer(
+    pub(super) fn parts_from_buyer(
         &self,
         trade: &Trade,
         tonnes: i128,

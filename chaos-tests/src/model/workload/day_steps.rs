@@ -1,7 +1,8 @@
 //! What a settlement day needs next.
 
 use registry_ledger::{
-    Chunk, Command, DayState, Fen, FreePosition, Quantity, TradeNumber, TradeStatus,
+    BankReference, Chunk, Command, Confirmation, ControlsCommand, DayState, Fen, FreePosition,
+    Price, Quantity, Trade, TradeNumber, TradeStatus,
 };
 
 use super::calls::last_day;
@@ -30,6 +31,11 @@ impl Workload {
             return (officer, Command::SuspendDay(date));
         }
         let exchange = "exchange/sh".to_owned();
+        if self.rng.chance(12)
+            && let Some(asked) = self.one_step_call(model, &day)
+        {
+            return asked;
+        }
         match day.state {
             DayState::Open => (exchange, self.open_step(model, &day)),
             DayState::Closed => (officer, Command::ClearDay(date)),
@@ -48,6 +54,61 @@ impl Workload {
                 let early = self.rng.chance(10).then(|| self.early_carry_over(model)).flatten();
                 early.unwrap_or_else(|| (officer, self.open_day(model)))
             }
+        }
+    }
+
+    /// A call that replaces several single steps, or that corrects or pays a day.
+    fn one_step_call(&mut self, model: &Model, day: &Day) -> Option<Asked> {
+        let (date, exchange) = (day.date, "exchange/sh".to_owned());
+        match (day.state, self.rng.below(4)) {
+            (
+                DayState::Closed | DayState::Cleared | DayState::Confirmed | DayState::Delivered,
+                0 | 1,
+            ) => {
+                let clearing_sha256 =
+                    if self.rng.chance(90) { day.clear(false).sha256 } else { self.hash() };
+                Some((exchange, Command::SettleDay { date, clearing_sha256 }))
+            }
+            (DayState::Delivered | DayState::Final, 2) => {
+                let Command::OpenDay { date, .. } = self.open_day(model) else { return None };
+                Some((exchange, Command::OpenNextDay(date)))
+            }
+            (DayState::Final, _) => {
+                let mut trade = self.trade(model, day)?;
+                if let Some(old) = self.some_trade(day, |_| true).filter(|_| self.rng.chance(70)) {
+                    let cheaper = Trade { price: Price(old.price.0 - 1), ..old };
+                    trade = if self.rng.chance(50) {
+                        cheaper
+                    } else {
+                        Trade { number: old.number, ..trade }
+                    };
+                }
+                let (trade, document) = (Box::new(trade), self.document());
+                Some(self.decided(ControlsCommand::CorrectTrade { date, trade, document }))
+            }
+            (_, 3) => {
+                let payment = self.rng.pick(&model.interbank_payments)?;
+                let (bank, number, amount) = (payment.bank, payment.number, payment.amount);
+                let reference =
+                    format!("{:0width$}", self.rng.below(6), width = self.rng.below(3) as usize);
+                let reference = BankReference::parse(&reference).ok()?;
+                let confirmation =
+                    Confirmation { bank, number, amount, reference, bank_date: date };
+                Some((format!("bank/{}", bank.0), Command::ConfirmInstruction(confirmation)))
+            }
+            (_, 2) if self.rng.chance(20) => {
+                let number = self.some_trade(day, |status| status == TradeStatus::Accepted)?.number;
+                Some((
+                    exchange,
+                    Command::AmendTrade {
+                        date,
+                        number,
+                        replacement: None,
+                        reason: self.document(),
+                    },
+                ))
+            }
+            _ => None,
         }
     }
 

@@ -1,7 +1,9 @@
 //! Treats one accepted command as a mistake, and checks the correction that it declares.
 
 use registry_chaos_tests::model::Model;
+use registry_ledger::ControlsCommand;
 use registry_ledger::journal::Event;
+use registry_ledger::journal::{ControlsEvent, EventKind};
 use registry_ledger::{
     AccountId, Command, ComplianceReceipt, Correction, Date, Entry, Ledger, Quantity, Reason,
     Receipt, Rejection, TradeNumber,
@@ -55,7 +57,14 @@ impl Mistake<'_> {
                 return Ok(false);
             }
             Correction::Reversal => self.check_reversal()?,
-            Correction::TradeReversal => self.check_trade_reversal()?,
+            Correction::TradeReversal => match unwrapped(&self.entry.command) {
+                // It consists of deliveries and charges of fees, whose corrections are checked.
+                Command::SettleDay { .. } => return Ok(false),
+                Command::Controls(ControlsCommand::CorrectTrade { .. }) => {
+                    self.check_correction()?
+                }
+                _ => self.check_trade_reversal()?,
+            },
             Correction::CounterEntry("NonTradeTransfer") => self.check_transfer_back()?,
             Correction::CounterEntry(operation) => {
                 return Err(Problem::Wrong(format!("this test cannot book {operation}")));
@@ -114,6 +123,30 @@ impl Mistake<'_> {
             Err(rejection) if rejection.reason == Reason::NotReversible => Ok(()),
             other => Err(Problem::Wrong(format!("a final booking's reversal returned {other:?}"))),
         }
+    }
+
+    /// Books a corrected trade as it was before, or reverses it if it was added.
+    fn check_correction(&self) -> Result<(), Problem> {
+        let mut officers = Officers::after(self.entry, self.ledger);
+        for event in self.events {
+            if let EventKind::Controls(ControlsEvent::TradeCorrected {
+                date, trade, before, ..
+            }) = event.what
+            {
+                let document = "d".to_owned();
+                let undone = officers.decide(Command::Controls(match before {
+                    Some(trade) => {
+                        ControlsCommand::CorrectTrade { date, trade: Box::new(trade), document }
+                    }
+                    None => ControlsCommand::ReverseTrade { date, number: trade, document },
+                }));
+                // The earlier trade may break a limit that has been set since.
+                if undone.is_err_and(|it| it.field.starts_with("trade.")) {
+                    return Ok(());
+                }
+            }
+        }
+        self.compare(&BalanceSheet::of(&officers.ledger), TOTAL_ASSETS)
     }
 
     /// Finishing the day settles further trades, so the officers reverse those trades too.

@@ -42,7 +42,7 @@ impl Officers {
     }
 
     /// One officer proposes a command, and another officer approves it.
-    fn decide(&mut self, command: Command) -> Result<Receipt, Rejection> {
+    pub(super) fn decide(&mut self, command: Command) -> Result<Receipt, Rejection> {
         let content = document().into_bytes();
         let propose = Command::Propose { content: content.clone(), time_to_live_ms: 1_000 };
         let Receipt::Proposed { proposal, content_sha256, .. } = self.send(propose)? else {

@@ -1,6 +1,7 @@
 //! Applies the events of the topic `cash` to the auditor's books.
 
 use super::{Auditor, without_check};
+use crate::cluster::AUTOMATIC_DAYS;
 use crate::controls::actors::by_role;
 use crate::finding::{CheckResult, same};
 use crate::journal::event::{Event, EventKind};
@@ -36,8 +37,14 @@ impl Auditor {
             EventKind::PaymentDated { bank, date, amount_fen, .. } => {
                 self.controls.balances.backdate(event, *bank, *date, *amount_fen)?;
             }
+            EventKind::InstructionConfirmed { .. } => self.confirm_instruction(event)?,
             EventKind::TradingFeesCharged { account, through, .. } => {
-                by_role(event, "registry")?;
+                // The ledger collects fees while the exchange or the leader advances a day.
+                if rules_version < AUTOMATIC_DAYS
+                    || (by_role(event, "exchange").is_err() && by_role(event, "node").is_err())
+                {
+                    by_role(event, "registry")?;
+                }
                 self.books.account(*account)?;
                 self.books.must_be_free(&event.postings)?;
                 self.must_be_final(*through)?;

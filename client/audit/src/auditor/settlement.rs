@@ -4,7 +4,7 @@ use registry_core::formats::TradeTotals;
 use registry_wording::text;
 
 use super::{Auditor, Step, without_check};
-use crate::cluster::DATED_PARAMETERS;
+use crate::cluster::{AUTOMATIC_DAYS, DATED_PARAMETERS};
 use crate::cluster::{CLOSED_ACCOUNTS_CANNOT_OBJECT, DISPUTED_DAYS_ACCEPT_TRADES};
 use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{Date, beijing_days};
@@ -50,6 +50,9 @@ impl Auditor {
                 self.counts.delivered += trades.len() as u64;
             }
             EventKind::TradeAmended { date, before, after, .. } => {
+                if self.cluster.rules_version() < AUTOMATIC_DAYS {
+                    self.day(*date)?.must_be(&[State::Disputed])?;
+                }
                 self.day(*date)?.amend(before, after.as_ref())?;
                 self.auctions.take_out(*date, before)?;
                 self.holders.check_trades(after.as_slice(), false)?;
@@ -118,7 +121,7 @@ impl Auditor {
                 self.objection(*date, *account, false)?
             }
             EventKind::DayFinal { date } => {
-                self.day(*date)?.finish()?;
+                self.day(*date)?.finish(rules_version >= AUTOMATIC_DAYS)?;
                 if let Some(day) = self.day.take() {
                     step.follows.extend(self.margin_prices_of(event, &day));
                     self.past_days.finish(&day);
@@ -173,11 +176,12 @@ impl Auditor {
         )?;
         let mut day = Day::new(date, topup_window_ms)?;
         day.last_closes_fen = self.books.last_closes_fen();
-        self.past_days.open(date)?;
+        self.past_days.open(date, self.cluster.rules_version() >= AUTOMATIC_DAYS)?;
         self.auctions.forget_before(date);
         self.controls.reservations.open_day();
-        self.fees.retain_charged_days(|day| self.controls.trade_reversals.has_objection(day));
-        self.fees.fix_days(|day| !self.controls.trade_reversals.has_objection(day));
+        let is_reversible = |day| self.controls.trade_reversals.is_reversible(day, date);
+        self.fees.retain_charged_days(is_reversible);
+        self.fees.fix_days(|day| !is_reversible(day));
         self.day = Some(day);
         self.last_date = Some(date);
         self.counts.days += 1;

@@ -33,6 +33,10 @@ topic_events! {
     228 PaymentDated (Cash, since 16, None, Alone) {
         bank: u64, date: Date, account: String, amount_fen: i64,
     }
+    /// A bank confirmed its payment for a day's delivery (trade 0), or for a held trade.
+    252 InstructionConfirmed (Cash, since 17, None, Alone) {
+        bank: u64, date: Date, trade: u64, fen: i64, reference: String, bank_date: Date,
+    }
     /// The registry's own money was paid out of the market.
     76 PaidOut (General, since 9, Fixed, Checker) { document: String, }
     /// An account paid the fees for its trades up to and including the day `through`.

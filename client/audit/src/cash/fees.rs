@@ -66,14 +66,13 @@ impl Fees {
 
     /// Removes a reversed trade from an account's fee for a day, unless that fee was charged.
     pub(crate) fn reverse(&mut self, key: (u64, Date), fen: i128, fee_bp: i64, is_final: bool) {
-        if !is_final && fee_bp > 0 {
-            *self.turnover_fen.entry(key).or_default() -= fen;
+        if fee_bp == 0 || self.charged.get(&key.0).is_some_and(|through| key.1 <= *through) {
+            return;
         }
-        if let (Some(due_fen), Some(turnover_fen)) =
-            (self.due_fen.get_mut(&key), self.turnover_fen.get_mut(&key))
-        {
-            *turnover_fen -= fen;
-            *due_fen = fee_rounded_half_up(*turnover_fen, fee_bp);
+        let turnover_fen = self.turnover_fen.entry(key).or_default();
+        *turnover_fen -= fen;
+        if is_final {
+            self.due_fen.insert(key, fee_rounded_half_up(*turnover_fen, fee_bp));
         }
     }
 
@@ -87,7 +86,7 @@ impl Fees {
     ) -> Option<Awaited> {
         self.charged.get(&account).filter(|through| date <= **through && fee_bp > 0)?;
         let fee = |fen| fee_rounded_half_up(fen, fee_bp);
-        let turnover_fen = self.charged_turnover_fen.get_mut(&key)?;
+        let turnover_fen = self.charged_turnover_fen.entry(key).or_default();
         let change = fee(*turnover_fen - fen) - fee(*turnover_fen);
         *turnover_fen -= fen;
         Some(Awaited::FeeCredit { account, fen: change })
@@ -166,8 +165,8 @@ fn only_reversible_days_keep_their_turnover() {
     let [first, second] = [20_261_012, 20_261_013].map(|it| Date::from_number(it).expect("a date"));
     let days = |fen| BTreeMap::from([((1, first), fen), ((1, second), fen)]);
     let mut fees = Fees { due_fen: days(5), turnover_fen: days(10_000), ..Fees::default() };
-    fees.fix_days(|date| date == second);
+    fees.fix_days(|date| date == first);
     assert_eq!((fees.due_fen.len(), fees.turnover_fen.len()), (1, 1));
-    fees.reverse((1, first), 4_000, 5, true);
+    fees.reverse((1, second), 4_000, 5, true);
     assert_eq!(fees.unpaid_fen(1, None, 5), 3 + 5);
 }

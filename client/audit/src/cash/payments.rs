@@ -79,6 +79,25 @@ impl Payments {
         same(label!("amount of {what} that is in suspense, in fen"), suspense_fen, waiting)
     }
 
+    /// Uses up the reference of a payment from other banks, and frees the reference that the bank
+    /// had confirmed before.
+    pub(crate) fn replace_reference(
+        &mut self,
+        bank: u64,
+        earlier: String,
+        reference: &str,
+    ) -> CheckResult {
+        self.waiting_fen.remove(&(bank, earlier));
+        match self.waiting_fen.insert((bank, reference.to_owned()), 0) {
+            None => Ok(()),
+            Some(_) => Err(Violation::new(
+                label!("payment {reference} of bank {bank}"),
+                "booked once",
+                "booked again",
+            )),
+        }
+    }
+
     /// Returns money to a payment in suspense.
     pub(crate) fn refill(&mut self, bank: u64, reference: String, fen: i64) {
         let waiting = self.waiting_fen.entry((bank, reference)).or_default();

@@ -179,7 +179,7 @@ impl Awaited {
             (
                 Self::FeeCredit { account: of, fen: credit },
                 E::TradingFeesAdjusted { account, fen },
-            ) => of == account && *fen < 0 && *credit == i128::from(*fen),
+            ) => of == account && *fen != 0 && *credit == i128::from(*fen),
             (Self::OrderId { account: of, .. }, E::OrderNamed { account, .. })
             | (
                 Self::OrderIdOrRelease { account: of },

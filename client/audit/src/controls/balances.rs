@@ -8,7 +8,7 @@ use registry_proto::registry::Reconciliation;
 
 use crate::auditor::Auditor;
 use crate::books::Books;
-use crate::cluster::{FINANCIAL_CONTROLS, INSTRUCTED_PAYMENTS};
+use crate::cluster::{AUTOMATIC_DAYS, FINANCIAL_CONTROLS, INSTRUCTED_PAYMENTS};
 use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{CashPot, Date, beijing_days};
 use crate::journal::event::{Event, EventKind};
@@ -133,20 +133,34 @@ impl Auditor {
         if self.cluster.rules_version() < INSTRUCTED_PAYMENTS {
             return;
         }
-        let balances = &mut self.controls.balances;
-        let is_delivered = self.day.as_ref().is_some_and(|day| day.state == State::Delivered);
-        match event.what {
-            EventKind::TradesDelivered { .. } | EventKind::ClearingConfirmed { .. }
-                if is_delivered =>
-            {
-                balances.uninstructed_fen.clear()
+        let (balances, instructions) =
+            (&mut self.controls.balances, &mut self.controls.instructions);
+        let is_numbered = self.cluster.rules_version() >= AUTOMATIC_DAYS;
+        let delivered = self.day.as_ref().filter(|day| day.state == State::Delivered);
+        let mut issue = |bank, trade, fen| {
+            if let Some(day) = delivered.filter(|_| is_numbered) {
+                instructions.issue((bank, day.date, trade), fen);
             }
-            EventKind::TradesDelivered { .. } | EventKind::TradesSettled { .. } => {
-                for trade in &self.books.just_delivered {
-                    let fen = trade.tonnes.saturating_mul(trade.price_fen);
-                    balances.defer(trade.buyer_bank.into(), -fen);
-                    balances.defer(trade.seller_bank.into(), fen);
+        };
+        let trades = self.books.just_delivered.iter().filter(|it| it.buyer_bank != it.seller_bank);
+        let sides = trades.flat_map(|trade| {
+            let fen = trade.tonnes.saturating_mul(trade.price_fen);
+            [(trade.buyer_bank, -fen), (trade.seller_bank, fen)]
+                .map(|(bank, fen)| (u64::from(bank), trade.number, fen))
+        });
+        match event.what {
+            EventKind::TradesDelivered { .. }
+            | EventKind::TradesSettled { .. }
+            | EventKind::ClearingConfirmed { .. } => {
+                sides.for_each(|(bank, _, fen)| balances.defer(bank, fen));
+                if delivered.is_some() {
+                    for (bank, fen) in std::mem::take(&mut balances.uninstructed_fen) {
+                        issue(bank, 0, fen);
+                    }
                 }
+            }
+            EventKind::HeldTradesTried { .. } | EventKind::ReserveUsed { .. } => {
+                sides.for_each(|(bank, trade, fen)| issue(bank, trade, fen));
             }
             _ => {
                 for posting in &event.postings {
@@ -201,6 +215,7 @@ impl Auditor {
                 &found.uninstructed_yuan,
             )?;
         }
+        self.controls.instructions.compare(bank, found)?;
         let [expected, difference] =
             books.reported.map_or_else(Default::default, |(date, fen, _)| {
                 let held = self.balance_on(bank, date, self.ledger_time_ms);

@@ -55,6 +55,11 @@ topic_events! {
     187 TradeReversed (Corrections, since 13, Derived, Checker) {
         date: Date, trade: u64, document: String,
     }
+    /// A trade of a finalized day was rebooked, added, or reversed after an earlier correction.
+    251 TradeCorrected (Corrections, since 17, Derived, Checker) {
+        date: Date, trade: u64, before: Option<TradeLine>, after: Option<TradeLine>,
+        document: String,
+    }
     /// The reserve lent allowances to a seller, and the money from their sale was locked as
     /// security.
     188 ProceedsLocked (Corrections, since 13, Derived, Alone) {

@@ -36,7 +36,7 @@ kept!(Loan: amount, secured_at);
 /// The debts and the securities that the reversal of one trade ends.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct TradeLoans {
-    owed_fen: i64,
+    pub(super) owed_fen: i64,
     pub(super) owed_tonnes: i64,
     pub(super) pledged_tonnes: i64,
     pub(super) locked_fen: i64,

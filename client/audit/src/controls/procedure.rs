@@ -2,7 +2,8 @@
 
 use super::actors::institution;
 use crate::auditor::Auditor;
-use crate::controls::actors::is_officer;
+use crate::cluster::AUTOMATIC_DAYS;
+use crate::controls::actors::{by_role, is_officer};
 use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, between, label, same};
 use crate::journal::code::{DAY_MS, Date, TransferCause, beijing_days};
@@ -39,9 +40,12 @@ impl Auditor {
             }
             EventKind::DayOpened { date, topup_window_ms } => {
                 let is_short = self.is_short_window(event, *topup_window_ms);
-                vec![order(
-                    is_short || *topup_window_ms > DAY_MS || self.skips_a_trading_day(*date),
-                )]
+                let is_risky =
+                    is_short || *topup_window_ms > DAY_MS || self.skips_a_trading_day(*date);
+                if is_risky && self.cluster.rules_version() >= AUTOMATIC_DAYS {
+                    by_role(event, "registry")?;
+                }
+                vec![order(is_risky)]
             }
             EventKind::BankOpened { .. }
             | EventKind::InstrumentRegistered { .. }

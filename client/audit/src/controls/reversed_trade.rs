@@ -10,6 +10,7 @@ use crate::journal::bytes::Wire;
 use crate::journal::code::{CashPart, CashPot, Instrument, PositionPart};
 use crate::journal::event::Event;
 use crate::journal::posting::Posting;
+use crate::journal::trade::TradeLine;
 use crate::pledge::Sale;
 
 pub(super) type Fingerprint = [u8; 8];
@@ -24,6 +25,15 @@ pub(crate) struct ReversedTrade {
     pub(crate) instrument: Instrument,
     pub(crate) tonnes: i64,
     pub(crate) fen: i64,
+}
+
+impl From<&TradeLine> for ReversedTrade {
+    fn from(trade: &TradeLine) -> Self {
+        let TradeLine { buyer, seller, instrument, tonnes, .. } = *trade;
+        let (buyer_bank, seller_bank) = (trade.buyer_bank.into(), trade.seller_bank.into());
+        let fen = tonnes.saturating_mul(trade.price_fen);
+        Self { buyer, seller, buyer_bank, seller_bank, instrument, tonnes, fen }
+    }
 }
 
 impl ReversedTrade {

@@ -50,6 +50,7 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::ProposalExpired { .. }
             | E::PaymentReferenced { .. }
             | E::PaymentDated { .. }
+            | E::InstructionConfirmed { .. }
             | E::CoverSecured { .. }
             | E::SecurityReleased { .. }
             | E::PledgeCeilingSet { .. }

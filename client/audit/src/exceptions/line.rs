@@ -203,6 +203,7 @@ fn document(what: &EventKind) -> &str {
         | E::FreezeExpirySet { document, .. }
         | E::FrozenMoneyPaid { document, .. }
         | E::TradeReversed { document, .. }
+        | E::TradeCorrected { document, .. }
         | E::LockedProceedsTaken { document, .. }
         | E::PendingRecallSet { document, .. }
         | E::EntitlementCarried { document, .. }

@@ -198,7 +198,10 @@ impl Reporter {
         let command = &mut self.command;
         (command.log_index, command.last_event_name) = (event.log_index, event.what.name());
         command.actor.clone_from(&event.actor);
-        command.is_reversal |= matches!(event.what, E::Reversed { .. } | E::TradeReversed { .. });
+        command.is_reversal |= matches!(
+            event.what,
+            E::Reversed { .. } | E::TradeReversed { .. } | E::TradeCorrected { .. }
+        );
         command.is_closing = declines_for_closure(&event.what);
         command.effects_left = command.effects_left.saturating_sub(1);
         match &event.what {

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 
-use super::day_trades::hashed;
 use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::bytes::{DecodeError, Reader, Wire};
 use crate::journal::code::{Date, Instrument, TradeStatus};
@@ -85,7 +84,7 @@ pub(crate) struct Day {
     clearing_sha256: [u8; 32],
     statements_issued: bool,
     /// Accounts with an unresolved objection.
-    objections: BTreeSet<u64>,
+    pub(super) objections: BTreeSet<u64>,
 }
 
 impl Wire for Day {
@@ -105,12 +104,9 @@ impl Wire for Day {
         day.statements_issued = from.read()?;
         day.objections = from.read()?;
         day.places = day.slots.iter().map(|slot| slot.trade.number).zip(0..).collect();
-        if day.state == State::Open {
-            // The running hash is not saved, because it can be recomputed: no trade is amended
-            // while the day is open.
-            let stream = day.slots.iter().filter(|slot| !slot.immediate).map(|slot| &slot.trade);
-            day.stream =
-                hashed(day.stream, stream).or_else(|wrong| from.bad(format!("{wrong:?}")))?;
+        if matches!(day.state, State::Open | State::Disputed) {
+            // The running hash is not saved, because it can be recomputed.
+            day.stream = day.hash_of_stream().or_else(|wrong| from.bad(format!("{wrong:?}")))?;
         }
         Ok(day)
     }
@@ -316,8 +312,8 @@ impl Day {
         }
     }
 
-    /// Checks that the day may be finalized.
-    pub(crate) fn finish(&self) -> CheckResult {
+    /// Checks that the day may be finalized. If `objections_wait` is set, they may stay open.
+    pub(crate) fn finish(&self, objections_wait: bool) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         self.must_not_hold_trades()?;
         same(
@@ -325,7 +321,11 @@ impl Day {
             true,
             self.statements_issued,
         )?;
-        same("number of unresolved objections", 0, self.objections.len())
+        same(
+            "number of unresolved objections",
+            0,
+            if objections_wait { 0 } else { self.objections.len() },
+        )
     }
 
     /// Suspends the day. If `topups_wait` is set, a top-up window that has not yet ended is

@@ -62,7 +62,7 @@ impl Day {
     }
 
     /// Hashes the streamed trades that are not voided.
-    fn hash_of_stream(&self) -> CheckResult<TradesHasher> {
+    pub(super) fn hash_of_stream(&self) -> CheckResult<TradesHasher> {
         let counted = |slot: &&Slot| !slot.immediate && slot.mark != TradeStatus::Voided;
         hashed(self.new_hasher()?, self.slots.iter().filter(counted).map(|slot| &slot.trade))
     }
@@ -119,7 +119,17 @@ impl Day {
     }
 
     pub(crate) fn amend(&mut self, before: &TradeLine, after: Option<&TradeLine>) -> CheckResult {
-        self.must_be(&[State::Disputed])?;
+        self.must_be(&[
+            State::Open,
+            State::Closed,
+            State::Cleared,
+            State::Disputed,
+            State::Confirmed,
+        ])?;
+        same("number of trades that were delivered before the amendment", 0, self.cursor)?;
+        if self.state != State::Open {
+            self.state = State::Disputed;
+        }
         let what = label!("amended trade {}", before.number);
         let slot = self.slot_mut(before.number)?;
         same(label!("state of {what}"), TradeStatus::Accepted, slot.mark)?;

@@ -28,17 +28,16 @@ pub(crate) struct PastDays {
     listed: BTreeSet<Instrument>,
     /// Number of objections to the last opened day, by account.
     objections: BTreeMap<u64, u64>,
-    /// The accounts with an unresolved objection to their statement of the most recently finalized
-    /// day.
-    unanswered: BTreeSet<u64>,
+    /// The unresolved objections to finalized days, by day and account.
+    unanswered: BTreeSet<(Date, u64)>,
 }
 
 kept!(PastDays: first, finals, traders, listed, objections, unanswered);
 
 impl PastDays {
-    pub(crate) fn open(&mut self, date: Date) -> CheckResult {
+    pub(crate) fn open(&mut self, date: Date, objections_wait: bool) -> CheckResult {
         let what = label!("number of unresolved objections when {date} opens");
-        same(what, 0, self.unanswered.len())?;
+        same(what, 0, if objections_wait { 0 } else { self.unanswered.len() })?;
         self.objections.clear();
         self.first.get_or_insert(date);
         Ok(())
@@ -54,6 +53,7 @@ impl PastDays {
             }
         }
         self.traders = traders;
+        self.unanswered.extend(day.objections.iter().map(|account| (day.date, *account)));
         self.finals.insert(day.date);
     }
 
@@ -82,13 +82,14 @@ impl Auditor {
     pub(crate) fn objection(&mut self, date: Date, account: u64, is_raised: bool) -> CheckResult {
         let goes_on = self.cluster.rules_version() >= RULES_V9;
         let what = label!("objections of account {account}");
-        if goes_on && self.day.is_none() && self.last_date == Some(date) {
+        let is_last = self.day.is_none() && self.last_date == Some(date);
+        if goes_on && (is_last || (!is_raised && self.past_days.finals.contains(&date))) {
             let past = &mut self.past_days;
             if !is_raised {
                 return same(
                     label!("whether one of the {what} is unresolved"),
                     true,
-                    past.unanswered.remove(&account),
+                    past.unanswered.remove(&(date, account)),
                 );
             }
             if !past.traders.contains(&account) {
@@ -98,7 +99,7 @@ impl Auditor {
                     account,
                 ));
             }
-            if !past.unanswered.insert(account) {
+            if !past.unanswered.insert((date, account)) {
                 return Err(Violation::new(what, "at most one unresolved objection", "two"));
             }
         } else if is_raised {

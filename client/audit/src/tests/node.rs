@@ -174,7 +174,7 @@ pub(super) fn script(held: &Held) -> Script {
             let after = usize::try_from(request.after_sequence).expect("small");
             let size = request.page_size.min(2) as usize;
             let trades = trades.iter().skip(after).take(size).cloned().collect();
-            wire::ListTradesReply { stamp, trades, next_after_sequence: 0 }
+            wire::ListTradesReply { stamp, trades, ..Default::default() }
         }),
         list_events: Box::new(move |request| {
             let amended =

@@ -72,7 +72,7 @@ async fn a_thousand_events_with_a_trade_each_cost_two_round_trips() {
                 ..Default::default()
             });
             let trades = records.collect();
-            wire::ListTradesReply { stamp, trades, next_after_sequence: 0 }
+            wire::ListTradesReply { stamp, trades, ..Default::default() }
         }),
         ..Default::default()
     })));

@@ -170,14 +170,6 @@ fn only_a_credit_in_yuan_is_booked() {
 }
 
 #[test]
-fn a_credit_that_is_dated_after_today_needs_review() {
-    let statements = [read("日期,流水号,收入,登记账户\n2021-12-16,A,1,7\n2021-12-17,B,1,7\n")];
-    let mut items = crate::plan::decide(&statements, &[], Reporter::SILENT).expect("a plan");
-    crate::plan::hold_future_credits(&mut items, time::macros::date!(2021 - 12 - 16));
-    assert_eq!([0, 1].map(|index| items[index].outcome.result().0), ["DEPOSIT", "REVIEW"]);
-}
-
-#[test]
 fn a_payers_text_is_never_an_error() {
     let table = |text: &str| {
         format!("对方户名,日期,流水号,收入,附言,摘要\n\"{text}\",2021-12-16,A,1,\"{text}\",3家\n")

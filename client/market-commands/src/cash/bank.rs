@@ -151,6 +151,11 @@ pub enum CashCommand {
     /// `interbank_yuan`, `held_trades` and `payments_sha256` (see `registryctl runbook formats`). A
     /// JSON file has the same names and a list `payments`.
     Instructions(Instructions),
+    /// Confirm a payment between banks by its instruction's number (bank).
+    ///
+    /// No money is booked. `bank import` confirms each payment whose text has the number. To correct
+    /// a confirmation, confirm the instruction again.
+    ConfirmInstruction(super::confirmation::ConfirmInstruction),
 }
 
 #[derive(Debug, Args)]
@@ -202,6 +207,7 @@ impl CashCommand {
             Self::Report(report) => report.run(global).await,
             Self::Reconciliation(asked) => asked.run(global).await,
             Self::Instructions(asked) => asked.run(global).await,
+            Self::ConfirmInstruction(confirm) => confirm.run(global).await,
         }
     }
 }

@@ -303,6 +303,9 @@ pub struct Reconciliation {
     /// List only the entries of this bank. Default for a bank: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
+    /// Compare the books at the end of this date with the bank's report for it, YYYY-MM-DD.
+    #[arg(long)]
+    date: Option<registry_support::date::Day>,
 }
 
 impl Withdraw {
@@ -374,7 +377,7 @@ impl Reject {
 }
 
 /// Builds the output for a withdrawal that was just requested, confirmed or rejected. `status` is
-/// the withdrawal's new state, as listed in `docs/market/overview.md`.
+/// the withdrawal's new state, as listed in `docs/market/money.md`.
 fn withdrawal_page(reply: &WithdrawalReply, status: &'static str) -> Page {
     let balance = reply.balance.clone().unwrap_or_default();
     let withdrawal = reply.withdrawal.clone().unwrap_or_default();
@@ -624,10 +627,22 @@ impl Reconciliation {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let consistency = global.consistency();
         let bank_id = own::bank_filter(self.bank, global)?;
-        let request = GetReconciliationRequest { bank_id, consistency, ..Default::default() };
+        let as_of_date = self.date.as_ref().map(ToString::to_string).unwrap_or_default();
+        let request =
+            GetReconciliationRequest { bank_id, consistency, as_of_date, ..Default::default() };
         let reply = global.reads()?.whole_reconciliation(request).await?;
+        if let Some(date) = &self.date {
+            return Ok(Page::default()
+                .one(Record::default().with("date", date.as_str()))
+                .list("banks", &reply.banks, view::dated_reconciliation)
+                .stamp(stamp(reply.stamp)));
+        }
         Ok(Page::default()
             .list("banks", &reply.banks, view::reconciliation)
+            .many(
+                "open_instructions",
+                reply.banks.iter().flat_map(view::open_instructions).collect(),
+            )
             .list("claims", &reply.claims, view::claim)
             .stamp(stamp(reply.stamp)))
     }

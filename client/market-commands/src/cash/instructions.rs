@@ -115,6 +115,7 @@ impl Instructions {
                 Page::default().one(record).list("payments", &lines, payment)
             }
         };
+        let page = page.list("instructions", &found.totals.instructions, super::view::instruction);
         let page = page.stamp(stamp(found.totals.stamp));
         Ok(match found.totals.held_trades {
             0 => page,

@@ -4,6 +4,7 @@ pub(crate) mod bank;
 mod bank_date;
 pub(crate) mod bank_import;
 pub(crate) mod bank_layout;
+pub(crate) mod confirmation;
 pub(crate) mod flows;
 pub(crate) mod instructions;
 pub(super) mod trading_fees;

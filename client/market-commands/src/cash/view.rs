@@ -5,6 +5,10 @@ use registry_presentation::output::Record;
 use registry_presentation::sentence;
 use registry_presentation::views::message::columns;
 
+pub(crate) fn instruction(of: &registry_client::proto::InterbankInstruction) -> Record {
+    columns(of, &["instruction_number", "amount_yuan", "bank_reference", "bank_date"])
+}
+
 pub(crate) fn withdrawal(withdrawal: &Withdrawal) -> Record {
     columns(
         withdrawal,
@@ -29,6 +33,13 @@ pub(crate) fn set_aside(bank: u32) -> String {
 
 pub(crate) fn pots(pots: &BankPots) -> Record {
     columns(pots, &["bank_id", "fees_yuan", "reserve_yuan", "suspense_yuan", "withdrawn_yuan"])
+}
+
+pub(crate) fn open_instructions(bank: &Reconciliation) -> impl Iterator<Item = Record> {
+    bank.open_instructions.iter().map(|it| {
+        let record = Record::default().with("bank_id", bank.bank_id);
+        record.and(columns(it, &["instruction_number", "amount_yuan"]))
+    })
 }
 
 pub(crate) fn reconciliation(bank: &Reconciliation) -> Record {
@@ -56,6 +67,7 @@ pub(crate) fn reconciliation(bank: &Reconciliation) -> Record {
             "expected_as_reported_yuan",
             "reported_by",
             "uninstructed_yuan",
+            "settlement_account",
         ],
     )
     .narrowed_to(&[
@@ -67,6 +79,13 @@ pub(crate) fn reconciliation(bank: &Reconciliation) -> Record {
         "reported_by",
         "difference_yuan",
     ])
+}
+
+/// Returns the figures of a reconciliation that belong to the requested date.
+pub(crate) fn dated_reconciliation(bank: &Reconciliation) -> Record {
+    columns(bank, &["bank_id", "name"])
+        .with("expected_yuan", bank.expected_as_reported_yuan.as_str())
+        .and(columns(bank, &["reported_yuan", "reported_by", "difference_yuan"]))
 }
 
 pub(crate) fn claim(claim: &ReserveClaim) -> Record {

@@ -9,7 +9,7 @@ use registry_client::proto::posting::Line;
 use registry_client::proto::{
     AccountSectors, AllocationKind, CashPot, Event, ExcessReturn, ListEventsRequest,
     MaxSecuredAmount, PendingRecall, PersonRegistration, Reversal, ReversalKind, Sector,
-    SecurityTaking, TopupShortening, TradeReversal,
+    SecurityTaking, TopupShortening, TradeCorrection, TradeReversal,
 };
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::account_arg::AccountArg;
@@ -50,6 +50,18 @@ pub struct ReverseTrade {
     /// Number of the delivered trade, as `day trades` shows it.
     #[arg(long)]
     trade: u64,
+    #[command(flatten)]
+    decision: Decision,
+}
+
+#[derive(Debug, Args)]
+pub struct CorrectTrade {
+    /// Settlement day, YYYY-MM-DD.
+    #[arg(long)]
+    date: Day,
+    /// CSV file with exactly one trade, in the same format as for `day submit`.
+    #[arg(long)]
+    trade: std::path::PathBuf,
     #[command(flatten)]
     decision: Decision,
 }
@@ -260,6 +272,17 @@ impl ReverseTrade {
             document: self.decision.document.clone(),
         };
         control::propose(global, Command::TradeReversal(order)).await
+    }
+}
+
+impl CorrectTrade {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
+        let order = TradeCorrection {
+            date: self.date.to_string(),
+            trade: Some(registry_command_context::files::single_trade(&self.trade, &self.date)?),
+            document: self.decision.document.clone(),
+        };
+        control::propose(global, Command::TradeCorrection(order)).await
     }
 }
 

@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     AccountSectors, ExcessReturn, MaxSecuredAmount, OfficerOrder, PendingRecall,
-    PersonRegistration, Reversal, ReversalKind, SecurityTaking, TopupShortening, TradeReversal,
+    PersonRegistration, Reversal, ReversalKind, SecurityTaking, TopupShortening, TradeCorrection,
+    TradeReversal,
 };
 use registry_presentation::output::Record;
 use registry_presentation::views::{message, word};
@@ -150,6 +151,12 @@ pub(super) fn reversal(of: &Reversal) -> String {
 pub(super) fn trade_reversal(of: &TradeReversal) -> String {
     let TradeReversal { date, trade_number: trade, document } = of;
     sentence!("reverse trade {trade} of {date} ({document})")
+}
+
+pub(super) fn trade_correction(of: &TradeCorrection) -> String {
+    let TradeCorrection { date, trade, document } = of;
+    let trade = trade.as_ref().map_or(0, |it| it.trade_number);
+    sentence!("rebook or add trade {trade} of {date} ({document})")
 }
 
 pub(super) fn pending_recall(of: &PendingRecall) -> String {

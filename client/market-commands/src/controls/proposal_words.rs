@@ -89,6 +89,7 @@ pub(crate) fn does(command: &Command) -> String {
         Command::OfficerOrder(of) => correction_view::order(of),
         Command::Reversal(of) => correction_view::reversal(of),
         Command::ExcessReturn(of) => correction_view::excess_return(of),
+        Command::TradeCorrection(of) => correction_view::trade_correction(of),
         Command::TradeReversal(of) => correction_view::trade_reversal(of),
         Command::CarriedEntitlements(of) => {
             sentence!("record earlier allocations ({})", of.document)

@@ -30,9 +30,11 @@ fn next_step(day: &Day, role: Role) -> Option<Item> {
     const EXCHANGE: &[Role] = &[Role::Exchange];
     let (date, trades) = (&day.date, grouped(day.trade_count));
     let (roles, verbs, step): (&[Role], &[&str], _) = match day.state() {
-        DayState::Open => {
-            (EXCHANGE, &["submit", "manifest"], "the exchange to send its trades and the manifest")
-        }
+        DayState::Open => (
+            EXCHANGE,
+            &["run", "submit", "manifest"],
+            "the exchange to send its trades and the manifest",
+        ),
         DayState::Closed => (REGISTRY, &["clear"], "the registry to compute the clearing"),
         DayState::Cleared => (EXCHANGE, &["confirm"], "the exchange to confirm the clearing"),
         DayState::Disputed => (

@@ -22,6 +22,11 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let mut items = held_trades::of_firm(&overview);
     items.extend(overview.tonnes_owed.iter().map(|it| reserve_debt(it, &overview.locked_proceeds)));
     items.extend(overview.claims.iter().map(reserve_claim));
+    if !overview.fees_owed_yuan.is_empty() {
+        let yuan = grouped(&overview.fees_owed_yuan);
+        let what = sentence!("you owe {yuan} yuan of trading fees: keep that sum in your account");
+        items.push(Item::new(List::ForMe, "fees_owed", what));
+    }
     items.extend(overview.surrenders.into_iter().filter_map(|it| surrenders::item(it, role)));
     items.extend(overview.obligations.iter().filter_map(obligations::of_firm));
     let objections = overview.objections.into_iter();

@@ -53,8 +53,8 @@ pub struct Watch {
     start: feed::Start,
 }
 
-/// An optional filter that selects the events of one subject. Without it, a firm or a bank gets
-/// its own events, and other roles get all events.
+/// An optional filter that selects the events of one subject. Without it, a firm, a bank or the
+/// exchange gets its own events, and other roles get all events.
 #[derive(Debug, Args)]
 #[group(multiple = false)]
 pub(crate) struct EventFilterArgs {
@@ -83,6 +83,10 @@ pub(crate) struct EventFilterArgs {
     /// Show only the events of the repo with this number.
     #[arg(long)]
     repo: Option<u64>,
+    /// Show only the outcomes of trades, and the states of the settlement days. This is the default
+    /// for the exchange.
+    #[arg(long)]
+    trade_outcomes: bool,
 }
 
 fn trade_key(text: &str) -> Result<TradeKey, Box<dyn Error + Send + Sync>> {
@@ -108,7 +112,8 @@ impl EventFilterArgs {
             .or_else(|| self.pledge.map(About::PledgeId))
             .or_else(|| self.trade.clone().map(About::Trade))
             .or_else(|| self.platform.map(About::PlatformId))
-            .or_else(|| self.repo.map(About::RepoId));
+            .or_else(|| self.repo.map(About::RepoId))
+            .or_else(|| self.trade_outcomes.then_some(About::TradeOutcomes(true)));
         let about = match about {
             Some(about) => Some(about),
             None => own_subject(global).await?,
@@ -117,10 +122,10 @@ impl EventFilterArgs {
     }
 }
 
-/// Returns the caller's own account or bank, or `None` if the caller is neither a firm nor a bank.
+/// Returns the filter for the caller's own events, or `None` if the caller may read all events.
 async fn own_subject(global: &Global) -> Result<Option<About>> {
     Ok(match (own::account_or_all(None, global).await?, own::bank_filter(0, global)?) {
-        (0, 0) => None,
+        (0, 0) => own::is_exchange(global)?.then_some(About::TradeOutcomes(true)),
         (0, bank) => Some(About::BankId(bank)),
         (account, _) => Some(About::AccountId(account)),
     })

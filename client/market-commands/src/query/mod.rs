@@ -9,6 +9,7 @@ pub(crate) mod publish;
 mod request;
 mod statement;
 pub(crate) mod statement_view;
+mod statements;
 pub(crate) mod trade_story;
 pub mod view;
 
@@ -45,6 +46,8 @@ pub enum QueryCommand {
     /// balance, and the closing balance. The command checks that they add up. Specify both ends of
     /// the period in the same way. An omitted end is unbounded.
     Statement(Statement),
+    /// Write every account's statement for a month, as one workbook each (registry, auditor).
+    Statements(statements::Statements),
     /// Show an account's balances at an earlier time (registry, auditor, firm, bank).
     Balances(Balances),
     /// Show the history of a trade (registry, exchange, auditor, buyer, seller).
@@ -59,7 +62,7 @@ pub enum QueryCommand {
     Request(request::Request),
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct Account {
     /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
@@ -140,6 +143,7 @@ impl QueryCommand {
         match self {
             Self::Overview(account) => account.overview(global).await,
             Self::Statement(statement) => statement.run(global).await,
+            Self::Statements(statements) => Box::pin(statements.run(global)).await,
             Self::Balances(balances) => balances.run(global).await,
             Self::Trade(trade) => trade.run(global).await,
             Self::Holders(holders) => holders.run(global).await,

@@ -130,7 +130,14 @@ impl Show {
 }
 
 fn one(price: &DailyPrice, at: Option<Stamp>) -> Page {
-    Page::default().one(market_view::price(price)).stamp(stamp(at))
+    let page = Page::default().one(market_view::price(price)).stamp(stamp(at));
+    if price.corrected_trade_count == 0 {
+        return page;
+    }
+    page.note(
+        "officers have corrected trades of this day, and these figures stay as published"
+            .to_owned(),
+    )
 }
 
 impl List {

@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::PeriodStatement;
 use registry_client::proto::{GetOverviewRequest, GetPeriodStatementRequest};
+use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::{files, own};
 use registry_presentation::language::{self, titled};
@@ -17,7 +18,7 @@ use registry_support::output_file::{self, Audience};
 use super::{Account, moment, statement_view, view};
 
 /// The period of a statement. Both ends are given in the same way, and an omitted end is unbounded.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct Statement {
     #[command(flatten)]
     of: Account,
@@ -53,6 +54,16 @@ pub struct Statement {
 }
 
 impl Statement {
+    /// Selects an account's entries from the start of one date, if any, to the end of another.
+    pub(super) fn between(account: u64, first: Option<&Day>, last: &Day) -> Self {
+        Self {
+            of: Account { account: Some(AccountArg::Number(account)), bank: 0 },
+            from_date: first.cloned(),
+            to_date: Some(last.clone()),
+            ..Self::default()
+        }
+    }
+
     pub(crate) fn writes_a_file(&self) -> bool {
         self.out.is_some()
     }
@@ -86,7 +97,7 @@ impl Statement {
         Ok(page.shown_as(statement_view::readable(&found, heading.and(self.period(&found)))?))
     }
 
-    async fn save(&self, path: &Path, global: &Global) -> Result<Page> {
+    pub(super) async fn save(&self, path: &Path, global: &Global) -> Result<Page> {
         let (request, reads) = (self.request(global).await?, global.reads()?);
         let GetPeriodStatementRequest { account_id, bank_id, consistency, .. } = request;
         let found = reads.period_statement(request.clone()).await?;

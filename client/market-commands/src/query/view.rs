@@ -87,6 +87,7 @@ pub(crate) fn overview(reply: &GetOverviewReply, sees: Visibility) -> Page {
             .list("obligations", &reply.obligations, compliance::view::obligation)
             .list("surrenders", &reply.surrenders, compliance::view::surrender)
             .list("repos", &reply.repos, repo::view::repo)
+            .one(Record::default().with("fees_owed_yuan", reply.fees_owed_yuan.as_str()))
             .list("tonnes_owed", &reply.tonnes_owed, |owed| {
                 columns(owed, &["instrument", "owed_tco2e"])
             })

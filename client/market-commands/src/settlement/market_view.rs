@@ -37,6 +37,7 @@ pub(crate) fn price(price: &DailyPrice) -> Record {
             "auction_yuan",
             "opening_price_yuan",
             "code",
+            "corrected_trade_count",
         ],
     ))
     .compared_with("previous_close_yuan", &["open_yuan", "high_yuan", "low_yuan", "close_yuan"])
@@ -126,7 +127,7 @@ mod tests {
         let sheet = Page::default().list("prices", &[], price).into_sheet(None).expect("a sheet");
         let end = "block_yuan,close_fixed,settled,listed_lower_limit_yuan,listed_upper_limit_yuan,\
                    block_lower_limit_yuan,block_upper_limit_yuan,auction_tco2e,auction_yuan,\
-                   opening_price_yuan,code\n";
+                   opening_price_yuan,code,corrected_trade_count\n";
         assert!(sheet.ends_with(end), "{sheet}");
     }
 

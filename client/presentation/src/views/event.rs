@@ -52,6 +52,12 @@ fn one(key: &str, value: &Value) -> String {
             format!("{key}={}…", &text[..16])
         }
         Value::String(text) => format!("{key}={text}"),
+        Value::Array(items) if key == "results" && items.len() <= 10 => {
+            let status = |it: &Value| {
+                format!("{}:{}", it["trade_number"], it["status"].as_str().unwrap_or_default())
+            };
+            format!("{key}={}", items.iter().map(status).collect::<Vec<_>>().join(","))
+        }
         Value::Array(items) => format!("{key}={}", items.len()),
         other => format!("{key}={other}"),
     }
@@ -114,6 +120,8 @@ mod tests {
         assert_eq!(told("name", &name), format!("name={name}"), "64 bytes, but not a hash");
         let at = one("expires_at_ms", &Value::from(1_639_618_200_000_i64));
         assert_eq!(at, "expires_at=\"2021-12-16 09:30:00\"");
+        let results = json!([{"trade_number": 5, "status": "FAILED"}]);
+        assert_eq!(one("results", &results), "results=5:FAILED");
     }
 
     #[test]

@@ -96,8 +96,8 @@ impl Ledger {
         fee_on(turnover.checked_sub(self.reversed_turnover(account, date))?, self.trading_fee(date))
     }
 
-    /// Corrects an account's fees for a trade of `amount` that has just been reversed. The
-    /// correction is the day's rounded fee with the trade, minus the rounded fee without it.
+    /// Corrects an account's fees after its turnover of a day has fallen by `amount`, which may be
+    /// negative. The refund is the day's rounded fee before, minus its rounded fee now.
     pub(crate) fn refund_trading_fee(&mut self, account: AccountId, date: Date, amount: Fen) {
         let is_charged = self.cash.fees_charged.get(&account).is_some_and(|last| *last >= date);
         if !is_charged && *self.cash.fees_accrued < Some(date) {

@@ -3,13 +3,14 @@
 //! A bank often imports Monday's statement on Tuesday. Its payments must then count in Monday's
 //! balance, or the bank's correct report for Monday would show a difference.
 
-use super::{CashEvent, messages};
+use super::{CashEvent, messages, record};
 use crate::calendar::day_number;
 use crate::command::Command;
 use crate::entry::Entry;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::types::{BankId, Date, Fen};
 use crate::validation::text;
 
@@ -29,6 +30,12 @@ pub struct BankEntry {
 }
 
 impl Ledger {
+    /// Returns the number of a bank's settlement account, or an empty text if none is registered.
+    #[must_use]
+    pub fn settlement_account(&self, bank: BankId) -> &str {
+        self.cash.settlement_accounts.get(&bank).map_or("", String::as_str)
+    }
+
     /// Executes `booking`, and counts its effect on the bank's balance from the bank's own date.
     pub(crate) fn book_with_bank_date(
         &mut self,
@@ -60,6 +67,10 @@ impl Ledger {
         // Cannot overflow: the difference is the amount that was just booked.
         let amount = balance(self).checked_sub(before).unwrap_or_default();
         self.backdate_balance(bank, date, amount);
+        let is_new = !account.is_empty() && account != self.settlement_account(bank);
+        if is_new && !self.replays(OldRule::PaymentsAreUnnumbered) {
+            self.put(record::SettlementAccount(bank), account.clone());
+        }
         self.record(CashEvent::PaymentDated { bank, date, account, amount }, Vec::new());
         Ok(receipt)
     }

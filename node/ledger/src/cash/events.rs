@@ -148,6 +148,18 @@ topic_events! {
         /// The payment's effect on the bank's balance.
         amount: Fen,
     }
+    /// A bank confirmed a payment between banks, or corrected its confirmation.
+    InstructionConfirmed = 252 {
+        bank: BankId,
+        /// The settlement day.
+        date: Date,
+        /// The held trade that the payment is for, or 0 for the day's delivery.
+        trade: TradeNumber,
+        /// Negative if the bank paid.
+        amount: Fen,
+        reference: String,
+        bank_date: Date,
+    }
     /// A withdrawal is open again, because the previous event reversed its confirmation.
     WithdrawalReopened = 229 {
         withdrawal: u64,
@@ -176,6 +188,7 @@ impl CashEvent {
             Self::BankOpened { bank, .. }
             | Self::BalanceReported { bank, .. }
             | Self::PaymentDated { bank, .. }
+            | Self::InstructionConfirmed { bank, .. }
             | Self::PaymentReferenced { bank, .. } => vec![Subject::Bank(bank)],
             Self::Deposited {}
             | Self::WithdrawalRequested { .. }

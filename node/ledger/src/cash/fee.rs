@@ -12,9 +12,13 @@ use crate::outflow::Purpose;
 use crate::parameters::Percent;
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::settlement::price::divide_half_up;
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
 use crate::validation::text;
+
+/// The most accounts whose fees one step of a settlement day collects.
+const PAYERS_PER_STEP: usize = 2_000;
 
 /// Returns the trading fee on a turnover, rounded half up to the fen. Returns `None` on overflow.
 pub(crate) fn fee_on(turnover_fen: i128, rate: Percent) -> Option<Fen> {
@@ -72,6 +76,67 @@ impl Ledger {
         self.set_fee_adjustment(account, owed.min(Fen(0)));
         self.record(CashEvent::TradingFeesCharged { account, through, fee }, postings);
         Ok(MarketReceipt::FeesCharged { fee, bank, balance }.into())
+    }
+
+    /// Returns an account's unpaid trading fees, including the fee of a day that is being delivered.
+    #[must_use]
+    pub fn fees_owed(&self, account: AccountId) -> Fen {
+        let last = self.all_days().values().rfind(|day| day.clearing.is_some());
+        let owed = last.and_then(|last| self.trading_fees(account, last.date));
+        owed.map_or(Fen(0), |(owed, _)| owed.max(Fen(0)))
+    }
+
+    /// Returns the fee for a day's purchases and sales, and the account's net receipts after it.
+    #[must_use]
+    pub fn fee_and_net(&self, date: Date, bought: Fen, sold: Fen) -> (Fen, Fen) {
+        let turnover = i128::from(bought.0).saturating_add(sold.0.into());
+        let fee = fee_on(turnover, self.trading_fee(date)).unwrap_or_default();
+        (fee, Fen(sold.0.saturating_sub(bought.0).saturating_sub(fee.0)))
+    }
+
+    /// Rejects a withdrawal after which the account could pay its trading fees at no bank.
+    pub(super) fn check_fees_stay(
+        &self,
+        account: AccountId,
+        bank: BankId,
+        amount: Fen,
+    ) -> Result<(), Rejection> {
+        if self.replays(OldRule::FeesAreNotKeptBack) {
+            return Ok(());
+        }
+        let owed = self.fees_owed(account);
+        let can_pay = |(at, cash): (BankId, CashBalance)| {
+            cash.available.0.saturating_sub(if at == bank { amount.0 } else { 0 }) >= owed.0
+        };
+        if self.known_balances(account, "account_id")?.all_cash().any(can_pay) {
+            return Ok(());
+        }
+        Err(Rejection::new(Reason::FeesOwed, AMOUNT, messages::fees_owed(account.0, owed)))
+    }
+
+    /// Returns accounts that can now pay their accrued fees, each with the first bank at which it
+    /// can. The list is empty if a day after `through` has accrued fees too.
+    pub(crate) fn fee_payers(&self, through: Date) -> Vec<(AccountId, BankId)> {
+        let Some(last) = self.cash.fees_accrued.filter(|last| *last <= through) else {
+            return Vec::new();
+        };
+        let payer = |&account: &AccountId| {
+            let (owed, _) = self.trading_fees(account, last).filter(|(owed, _)| owed.0 > 0)?;
+            let (bank, _) = self.balances_at(account)?.all_cash().find(|(bank, cash)| {
+                cash.available >= owed
+                    && self.available_cash(Purpose::Fee, account, *bank, owed).is_ok()
+            })?;
+            Some((account, bank))
+        };
+        self.cash.accrued_fees.keys().filter_map(payer).take(PAYERS_PER_STEP).collect()
+    }
+
+    pub(crate) fn collect_fees(&mut self, payers: &[(AccountId, BankId)]) -> Result<(), Rejection> {
+        let Some(through) = *self.cash.fees_accrued else { return Ok(()) };
+        for (account, bank) in payers {
+            self.charge_trading_fees(*account, *bank, through)?;
+        }
+        Ok(())
     }
 
     /// Returns whether the account has trades for which it has not paid the trading fee.

@@ -111,19 +111,28 @@ impl Ledger {
         Fen(known.map_or(0, |it| it.books.interbank.0.saturating_sub(instructed)))
     }
 
-    /// Records that every payment between banks so far is in issued instructions.
-    pub(crate) fn instruct_all_interbank(&mut self) {
+    /// Issues each bank's instruction for a day whose delivery has just ended.
+    pub(crate) fn instruct_delivery(&mut self, date: Date) {
         for bank in self.cash.banks.iter().map(|(id, _)| id).collect::<Vec<_>>() {
-            self.instruct_interbank(bank, self.uninstructed_interbank(bank));
+            let amount = self.uninstructed_interbank(bank);
+            self.issue_instruction(record::Instruction(bank, date, 0), amount);
         }
     }
 
-    /// Records that a held trade has been added to instructions that are already issued.
-    pub(crate) fn instruct_held_trade(&mut self, trade: &Trade) {
+    /// Issues the two banks' instructions for a held trade that has just settled.
+    pub(crate) fn instruct_held_trade(&mut self, date: Date, trade: &Trade) {
         if trade.buyer_bank != trade.seller_bank {
             let amount = trade.amount().unwrap_or_default();
-            self.instruct_interbank(trade.buyer_bank, super::negative(amount));
-            self.instruct_interbank(trade.seller_bank, amount);
+            let key = |bank| record::Instruction(bank, date, trade.number.0);
+            self.issue_instruction(key(trade.buyer_bank), super::negative(amount));
+            self.issue_instruction(key(trade.seller_bank), amount);
+        }
+    }
+
+    fn issue_instruction(&mut self, key: record::Instruction, amount: Fen) {
+        self.instruct_interbank(key.0, amount);
+        if amount.0 != 0 && !self.replays(OldRule::PaymentsAreUnnumbered) {
+            self.put(key, super::Instruction { amount, paid: None });
         }
     }
 

@@ -2,6 +2,16 @@
 
 crate::messages! {
     "cash";
+    fees_owed(account: Integer, owed: Yuan) =
+        "account {account} owes {owed} yuan of trading fees, which must stay in the account";
+    unknown_instruction(bank: Integer, number: Text) =
+        "bank {bank} has no payment instruction {number}";
+    instruction_differs(number: Text, instructed: Yuan, amount: Yuan) =
+        "payment instruction {number} is for {instructed} yuan, not for {amount} yuan; an amount \
+         that the bank pays is negative";
+    paid_before_day(bank_date: Day, date: Day) =
+        "a payment of {bank_date} cannot be for the settlement day {date}";
+    booked_as_settlement() = "as a payment between banks";
     unknown_bank(bank: Integer) = "no settlement bank {bank}";
     bank_id_out_of_range(bank: Integer) =
         "bank_id is {bank}, but an interbank code must be from 100 to 999";
@@ -20,6 +30,8 @@ crate::messages! {
         "{field} is {amount}, it must be at least 0.01";
     reference_too_long(field: Text, length: Integer, limit: Integer) =
         "{field} has {length} bytes without spaces, at most {limit} are allowed";
+    too_many_references(count: Integer, limit: Integer) =
+        "the request has {count} references, but at most {limit} are allowed";
     reference_not_used(field: Text) =
         "{field} must be omitted, because this command does not book a payment";
     booked_for_account(account: Integer) = "for account {account}";

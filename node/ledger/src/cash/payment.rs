@@ -18,6 +18,8 @@ use crate::validation::text;
 
 /// Maximum length of a normalized bank reference, in bytes.
 pub const BANK_REFERENCE_LIMIT: usize = 64;
+/// The most references in one search.
+const SEARCH_LIMIT: usize = 1_000;
 /// The name of the request field that is reported when a bank reference is rejected.
 const FIELD: &str = "bank_reference";
 
@@ -39,6 +41,10 @@ impl BankReference {
             return Err(Rejection::new(Reason::TooLong, FIELD, message));
         }
         Ok(Self(compared))
+    }
+
+    fn unpadded(&self) -> Self {
+        Self(self.0.trim_start_matches('0').to_owned())
     }
 
     /// Returns the normalized reference.
@@ -64,6 +70,8 @@ stored_enum! {
         }
         /// A payment into the settlement risk reserve.
         Reserve = 3 {}
+        /// A payment from other banks, which the delivery of the trades has already counted.
+        Settlement = 4 {}
     }
 }
 
@@ -117,6 +125,27 @@ impl Ledger {
         self.cash.payments.find(record::Payment(PaymentKey::of(bank, reference))).map(|it| *it)
     }
 
+    /// Returns the references that are booked at a bank, each with its payment.
+    ///
+    /// # Errors
+    /// Rejects more than 1,000 references with `TOO_LONG`.
+    pub fn find_payments<'a>(
+        &self,
+        bank: BankId,
+        references: &'a [String],
+    ) -> Result<Vec<(&'a str, Payment)>, Rejection> {
+        if references.len() > SEARCH_LIMIT {
+            let message = messages::too_many_references(references.len(), SEARCH_LIMIT);
+            return Err(Rejection::new(Reason::TooLong, "bank_references", message));
+        }
+        let find = |written: &'a String| {
+            let payment =
+                self.payment_however_padded(bank, &BankReference::parse(written).ok()?)?;
+            Some((written.as_str(), payment))
+        };
+        Ok(references.iter().filter_map(find).collect())
+    }
+
     /// Executes `booking`, which books a payment or moves it out of suspense, and records the
     /// result under the bank's `reference`.
     pub(crate) fn book_payment(
@@ -155,27 +184,63 @@ impl Ledger {
         };
         let receipt = self.execute_command(entry, booking)?;
 
-        self.put(record::Payment(PaymentKey::of(bank, reference)), payment);
+        self.store_payment(bank, reference, payment);
         let reference = reference.as_str().to_owned();
         self.record(CashEvent::PaymentReferenced { bank, reference }, Vec::new());
         Ok(receipt)
     }
 
+    /// Returns the payment whose reference differs from this reference at most by leading zeros,
+    /// which people and spreadsheets drop.
+    #[must_use]
+    pub fn payment_however_padded(
+        &self,
+        bank: BankId,
+        reference: &BankReference,
+    ) -> Option<Payment> {
+        let exact = self.payment(bank, reference);
+        if exact.is_some() || self.replays(OldRule::PaymentsAreUnnumbered) {
+            return exact;
+        }
+        let unpadded = reference.unpadded();
+        let padded = self
+            .cash
+            .padded_references
+            .find(record::PaddedReference(PaymentKey::of(bank, &unpadded)));
+        let padded = padded.map(|it| BankReference(String::clone(&it)));
+        let others = [Some(unpadded).filter(|it| it != reference), padded];
+        others.iter().flatten().find_map(|other| self.payment(bank, other))
+    }
+
+    pub(super) fn store_payment(
+        &mut self,
+        bank: BankId,
+        reference: &BankReference,
+        payment: Payment,
+    ) {
+        self.put(record::Payment(PaymentKey::of(bank, reference)), payment);
+        if reference.0.starts_with('0') && !self.replays(OldRule::PaymentsAreUnnumbered) {
+            let key = PaymentKey::of(bank, &reference.unpadded());
+            self.put(record::PaddedReference(key), reference.0.clone());
+        }
+    }
+
     /// Builds the record for a new payment, which the next event will book. Rejects the payment if
     /// its reference has already been booked.
-    fn new_payment(
+    pub(super) fn new_payment(
         &self,
         bank: BankId,
         reference: &BankReference,
         booked_as: BookedAs,
     ) -> Result<Payment, Rejection> {
-        let Some(before) = self.payment(bank, reference) else {
+        let Some(before) = self.payment_however_padded(bank, reference) else {
             return Ok(Payment { event: self.next_event(), booked_at: self.now(), booked_as });
         };
         let what = match before.booked_as {
             BookedAs::Account { account } => messages::booked_for_account(account.0),
             BookedAs::Suspense { .. } => messages::booked_in_suspense(),
             BookedAs::Reserve {} => messages::booked_into_reserve(),
+            BookedAs::Settlement {} => messages::booked_as_settlement(),
         };
         let date = beijing_date(before.booked_at).map_or_else(String::new, |date| date.to_string());
         let message =

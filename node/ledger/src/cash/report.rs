@@ -22,6 +22,15 @@ impl Ledger {
         }
     }
 
+    /// Returns a bank's report for a date, with the actor that submitted it.
+    pub(crate) fn dated_report(
+        &self,
+        bank: BankId,
+        date: Date,
+    ) -> Option<&(ReportedBalance, String)> {
+        self.cash.dated_reports.get(&(bank, date))
+    }
+
     /// Stores a bank's latest report. A second report for the same date replaces the first.
     pub(crate) fn report_balance(
         &mut self,
@@ -52,6 +61,9 @@ impl Ledger {
         self.change(record::ControlAccounts(id), |own| own.reported = Some(reported));
         if !self.replays(OldRule::UndatedBankBalances) {
             self.put(record::Reporter(id), actor.to_owned());
+        }
+        if !self.replays(OldRule::PaymentsAreUnnumbered) {
+            self.put(record::DatedReport(id, as_of), (reported, actor.to_owned()));
         }
         self.record(CashEvent::BalanceReported { bank: id, as_of, balance }, Vec::new());
         Ok(Receipt::Reported { bank: id, expected, reported })

@@ -60,6 +60,16 @@ tables! {
     AccruedFee(account: AccountId) in accrued_fees: BTreeMap<AccountId, Fen>;
     /// The last day whose trading fees are accrued. It has a fee rate above zero.
     FeesAccrued() in fees_accrued: Option<Date>;
+    /// A bank's payment for a day's delivery (trade 0), or for a held trade.
+    Instruction(bank: BankId, date: Date, trade: u64)
+        in instructions: BTreeMap<(BankId, Date, u64), super::Instruction>;
+    /// The latest bank reference with leading zeros, keyed by that reference without the zeros.
+    PaddedReference(payment: PaymentKey) in padded_references: Archive<record::PaddedReference, String>;
+    /// The account that a bank's latest payment with an account has named.
+    SettlementAccount(bank: BankId) in settlement_accounts: BTreeMap<BankId, String>;
+    /// A bank's last report for a date, and the actor that submitted it.
+    DatedReport(bank: BankId, date: Date)
+        in dated_reports: BTreeMap<(BankId, Date), (super::ReportedBalance, String)>;
 }
 
 impl Claimant for CashTables {

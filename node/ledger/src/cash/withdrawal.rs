@@ -133,6 +133,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let before = self.available_cash(Purpose::Withdrawal, account, bank, amount)?;
         self.check_bank_not_short(bank)?;
+        self.check_fees_stay(account, bank, amount)?;
         let open = self.cash.withdrawals.of(account);
         if open >= OPEN_WITHDRAWALS_LIMIT {
             return Err(Rejection::new(

@@ -101,14 +101,11 @@ impl Ledger {
         if matches!(command, ClusterCommand::RecordRecovery(of) if of.with_possible_loss) {
             self.void_policies();
         }
-        match command {
-            ClusterCommand::RecordRecovery(of) if of.with_override => {
-                self.skip_numbers(&after, GapCause::Override);
-            }
-            ClusterCommand::RecordRecovery(of) if of.with_possible_loss => {
-                self.skip_numbers(&after, GapCause::PossibleLoss);
-            }
-            _ => {}
+        if let ClusterCommand::RecordRecovery(of) = command
+            && (of.with_override || of.with_possible_loss)
+        {
+            let cause = if of.with_override { GapCause::Override } else { GapCause::PossibleLoss };
+            self.skip_numbers(&after, cause);
         }
         if after.rules_version != self.rules_version() {
             self.keep_delays_under(after.rules_version);

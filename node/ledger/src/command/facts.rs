@@ -9,6 +9,10 @@ use crate::outflow::{Outflow, Purpose};
 use crate::replay::OldRule;
 use crate::settlement::shorten::TOPUP_NOTICE_MS;
 
+/// The outflows of a held trade that is covered.
+const COVER: &[Purpose] =
+    &[Purpose::CoverFromRegistered, Purpose::CoverFromReserve, Purpose::Delivery];
+
 impl Command {
     /// Returns whether the command can take effect only through an approved proposal.
     ///
@@ -63,11 +67,11 @@ impl Command {
             Self::ReportBalance { bank, .. } => Facts::of(Procedure::Report(*bank)),
             Self::OpenDay { date, topup_window_ms }
                 if *topup_window_ms > SOLO_TOPUP_WINDOW_LIMIT_MS
-                    || ledger.skips_a_day(*date)
+                    || ledger.first_skipped_day(*date).is_some()
                     || (*topup_window_ms < TOPUP_NOTICE_MS
                         && !ledger.replays(OldRule::ShortWindowsNeedOneOfficer)) =>
             {
-                Facts::SECOND_OFFICER
+                Facts::SECOND_OFFICER.checked_by_rule(COVER)
             }
             Self::OpenBank { .. }
             | Self::RegisterInstrument { .. }
@@ -104,21 +108,31 @@ impl Command {
                 Purpose::Delivery,
             ]),
             Self::DeliverTrades { .. } | Self::RetryHeld { .. } => alone(&[Purpose::Delivery]),
-            Self::FailHeld { .. } => {
-                alone(&[Purpose::CoverFromRegistered, Purpose::CoverFromReserve, Purpose::Delivery])
-            }
-            // This command also applies compliance files, and makes the offer of a due undertaking.
+            // An opening ends the held trades of the previous day.
+            Self::FailHeld { .. } | Self::OpenDay { .. } | Self::OpenNextDay(_) => alone(COVER),
+            Self::SettleDay { .. } => alone(&[
+                Purpose::CoverFromRegistered,
+                Purpose::CoverFromReserve,
+                Purpose::Delivery,
+                Purpose::Fee,
+            ]),
+            // This command also applies compliance files, makes the offer of a due undertaking, and
+            // continues after `SettleDay`.
             Self::ExpireDue => alone(&[
                 Purpose::RepoReturn,
                 Purpose::Allocation,
                 Purpose::Recall,
                 Purpose::SurrenderApproval,
+                Purpose::CoverFromRegistered,
+                Purpose::CoverFromReserve,
+                Purpose::Delivery,
+                Purpose::Fee,
             ]),
             // An approved command is checked when it is executed.
             Self::Approve(_) | Self::AnnounceAuction { province: None, .. } => Facts::ONE_PERSON,
             Self::Genesis(_)
             | Self::OpenAccount { .. }
-            | Self::OpenDay { .. }
+            | Self::ConfirmInstruction(_)
             | Self::SubmitManifest { .. }
             | Self::ClearDay(_)
             | Self::ConfirmClearing { .. }
@@ -175,11 +189,14 @@ impl Command {
             | Self::DeliverTrades { .. }
             | Self::RetryHeld { .. }
             | Self::FailHeld { .. }
+            | Self::SettleDay { .. }
             | Self::UseReserve { .. } => Correction::TradeReversal,
             Self::MoveHolding { .. } | Self::AnnounceAuction { .. } => {
                 Correction::UndoneBy("MoveHolding")
             }
-            Self::OpenDay { .. } => Correction::Final("It only makes earlier purchases tradable."),
+            Self::OpenDay { .. } | Self::OpenNextDay(_) => {
+                Correction::Final("It only makes earlier purchases tradable.")
+            }
             Self::RequestWithdrawal { .. } => Correction::UndoneBy("RejectWithdrawal"),
             Self::RejectWithdrawal { .. } => Correction::UndoneBy("RequestWithdrawal"),
             Self::RepayReserve { .. } | Self::ReturnTonnes { .. } => Correction::PAYS_DEBT,
@@ -211,6 +228,7 @@ impl Command {
             | Self::WithdrawProposal(_)
             | Self::SetUsableUntil { .. }
             | Self::ReportBalance { .. }
+            | Self::ConfirmInstruction(_)
             | Self::SetParameter { .. }
             | Self::SetPreviousClose { .. }
             | Self::SetEarlierTotals(_)

@@ -3,7 +3,7 @@
 mod facts;
 pub(crate) mod messages;
 
-use crate::cash::{BankEntry, BankReference};
+use crate::cash::{BankEntry, BankReference, Confirmation};
 use crate::cluster::ClusterCommand;
 use crate::compliance::{
     CarryOverCommand, ComplianceCommand, FileCommand, OffsetCommand, ProvinceCode,
@@ -378,6 +378,12 @@ pub enum Command {
     Disclosure(DisclosureCommand),
     /// A command about the persons who act for a participant.
     Roster(RosterCommand),
+    /// Opens the next trading day at the exchange's request.
+    OpenNextDay(Date),
+    /// Confirms a day's clearing, and leaves the day's remaining steps to the ledger.
+    SettleDay { date: Date, clearing_sha256: [u8; 32] },
+    /// Records that a bank has made or received a payment between banks.
+    ConfirmInstruction(Confirmation),
 }
 
 impl Ledger {
@@ -431,6 +437,9 @@ impl Ledger {
             }
             Command::SetHolidays(dates) => self.set_holidays(dates),
             Command::OpenDay { date, topup_window_ms } => self.open_day(*date, *topup_window_ms),
+            Command::OpenNextDay(date) => self.open_next_day(*date),
+            Command::SettleDay { date, clearing_sha256 } => self.settle_day(*date, clearing_sha256),
+            Command::ConfirmInstruction(confirmation) => self.confirm_instruction(confirmation),
             Command::SubmitTrades(chunk) => self.submit_trades(chunk),
             Command::SubmitManifest { date, manifest } => self.submit_manifest(*date, manifest),
             Command::ClearDay(date) => self.clear_day(*date),

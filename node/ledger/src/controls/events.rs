@@ -1,7 +1,7 @@
 //! The events of the topic `controls`, and the subjects under which they are indexed.
 
 use crate::journal::{Subject, topic_events};
-use crate::types::{BankId, Date, LedgerTime, ProposalId, TradeNumber};
+use crate::types::{BankId, Date, LedgerTime, ProposalId, Trade, TradeNumber};
 
 topic_events! {
     ControlsEvent;
@@ -51,6 +51,15 @@ topic_events! {
         trade: TradeNumber,
         document: String,
     }
+    /// A trade of a finalized day was rebooked, added, or reversed after an earlier correction. The
+    /// postings are the difference between the two trades.
+    TradeCorrected = 251 {
+        date: Date,
+        trade: TradeNumber,
+        before: Option<Trade>,
+        after: Option<Trade>,
+        document: String,
+    }
     /// Ledger time was set back to the time of this event.
     TimeSetBack = 227 {
         /// Ledger time before this event.
@@ -69,6 +78,10 @@ impl ControlsEvent {
     pub(crate) fn subjects(&self) -> Vec<Subject> {
         match *self {
             Self::TradeReversed { date, .. } => vec![Subject::Day(date)],
+            Self::TradeCorrected { date, before, after, .. } => {
+                let parties = before.into_iter().chain(after).flat_map(|it| [it.buyer, it.seller]);
+                parties.map(Subject::Account).chain([Subject::Day(date)]).collect()
+            }
             Self::BankSecondPersonSet { bank, .. } => vec![Subject::Bank(bank)],
             Self::Proposed { .. }
             | Self::Approved { .. }

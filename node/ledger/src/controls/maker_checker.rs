@@ -295,6 +295,7 @@ impl Ledger {
         self.process_due_repos();
         self.apply_next_file_part();
         self.process_due_undertakings();
+        self.take_due_day_steps()?;
         Ok(Receipt::Done)
     }
 
@@ -305,7 +306,7 @@ impl Ledger {
             (self.controls.proposals.next_end(), self.next_pledge_offer_due());
         let ends = [proposals, pledges, self.next_voucher_due(), self.next_repo_due()];
         let others = [self.next_freeze_due(), self.next_file_due(), self.next_undertaking_due()];
-        ends.into_iter().chain(others).flatten().min()
+        ends.into_iter().chain(others).chain([self.next_day_step_due()]).flatten().min()
     }
 
     /// Iterates over the open proposals with ids above `after`, in order.

@@ -2,6 +2,13 @@
 
 crate::messages! {
     "controls";
+    day_too_old(date: Day, limit: Integer) =
+        "{date} is more than {limit} days before the latest settlement day, so its trades cannot \
+         be corrected any more";
+    trade_unchanged(trade: Integer, date: Day) = "trade {trade} of {date} is already booked like this";
+    trade_has_credit(trade: Integer, date: Day) =
+        "trade {trade} of {date} sold collateral or has an open loan from the reserve; reverse it \
+         first, and then rebook it";
     content_empty() = "the content is empty";
     content_too_long(length: Integer, limit: Integer) =
         "the content has {length} bytes, {limit} are allowed";

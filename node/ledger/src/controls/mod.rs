@@ -17,10 +17,12 @@ mod reversal;
 mod tables;
 mod time_jump;
 mod time_setback;
+mod trade_correction;
 mod trade_reversal;
 
 pub use self::events::ControlsEvent;
 pub(crate) use self::tables::{ControlsTables, record};
+pub use self::trade_correction::CorrectedTrade;
 use crate::command::Command;
 use crate::compliance::{CarriedSteps, Sector};
 use crate::correction::Correction;
@@ -62,6 +64,8 @@ pub enum ControlsCommand {
     /// Reverses a settled trade after one of its parties has objected. The seller gets the
     /// allowances back, and the buyer gets the money back.
     ReverseTrade { date: Date, number: TradeNumber, document: String },
+    /// Books a trade of a finalized day, in place of the settled trade with its number, if any.
+    CorrectTrade { date: Date, trade: Box<crate::types::Trade>, document: String },
     /// Sets the quantity that is still to be recalled from an account. A quantity of zero cancels
     /// the pending recall.
     SetPendingRecall {
@@ -110,7 +114,9 @@ impl ControlsCommand {
     pub(crate) fn facts(&self) -> Facts {
         match self {
             Self::Reverse { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::Reversal]),
-            Self::ReverseTrade { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::TradeReversal]),
+            Self::ReverseTrade { .. } | Self::CorrectTrade { .. } => {
+                Facts::CHECKER.checked_by_rule(&[Purpose::TradeReversal])
+            }
             Self::TakeSecurity { .. } | Self::TakeLockedProceeds { .. } => {
                 Facts::CHECKER.checked_by_rule(&[Purpose::SecurityTaking])
             }
@@ -131,6 +137,7 @@ impl ControlsCommand {
     pub(crate) fn correction(&self) -> Correction {
         match self {
             Self::Order(command) | Self::BankOrder { command, .. } => command.correction(),
+            Self::CorrectTrade { .. } => Correction::TradeReversal,
             Self::Reverse { .. } | Self::ReverseTrade { .. } | Self::ReturnExcess { .. } => {
                 Correction::Final(
                     "It is a correction. If it was wrong, the original is booked again.",
@@ -161,6 +168,9 @@ impl Ledger {
             ControlsCommand::Order(command) => self.execute_officers_order(entry, command),
             ControlsCommand::Reverse { event, original, details, document } => {
                 self.reverse(*event, *original, details, document)
+            }
+            ControlsCommand::CorrectTrade { date, trade, document } => {
+                self.correct_trade(*date, trade.number, Some(**trade), document)
             }
             ControlsCommand::ReverseTrade { date, number, document } => {
                 self.reverse_trade(*date, *number, document)

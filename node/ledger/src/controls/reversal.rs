@@ -36,6 +36,12 @@ impl UndoneBooking {
 }
 
 impl Ledger {
+    /// Returns the highest number of an event that was reversed, or 0.
+    #[must_use]
+    pub fn last_reversed_event(&self) -> u64 {
+        self.controls.reversals.last_key_value().map_or(0, |(event, _)| *event)
+    }
+
     pub(super) fn reverse(
         &mut self,
         event: u64,

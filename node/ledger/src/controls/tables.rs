@@ -26,6 +26,9 @@ tables! {
     /// The person who holds a TLS identity. The key is the hash of the identity.
     Person(key: [u8; 32]) in persons: BTreeMap<[u8; 32], PersonOf>;
     ReversedTrade(date: Date, number: u64) in reversed_trades: BTreeMap<(Date, u64), ReversedTrade>;
+    /// The latest form of a trade that was rebooked or added after its day was finalized.
+    CorrectedTrade(date: Date, number: u64)
+        in corrected_trades: BTreeMap<(Date, u64), super::CorrectedTrade>;
     /// For an issuance event, the number of the previous event that issued the same instrument to
     /// the same account under the same document.
     EarlierIssuance(event: u64) in earlier_issuances: BTreeMap<u64, u64>;

@@ -1,5 +1,5 @@
-//! Reverses a settled trade when two officers uphold an objection to it. The trade keeps its
-//! status, and the day's clearing, prices and payment instructions do not change.
+//! Reverses a settled trade by order of two officers. The trade keeps its status, and the
+//! day's clearing, prices and payment instructions do not change.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -20,7 +20,7 @@ use crate::replay::{OldRule, RepoPayment};
 use crate::types::{AccountId, Date, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
 use crate::validation::text;
 
-const TRADE: &str = "trade_number";
+pub(super) const TRADE: &str = "trade_number";
 
 /// The parties, quantity and amount of a reversed trade. They are subtracted from the day's sums
 /// when trading fees and carry-over limits are computed.
@@ -30,12 +30,32 @@ pub(crate) struct ReversedTrade {
     event: u64,
     buyer: AccountId,
     seller: AccountId,
-    instrument: InstrumentCode,
+    pub(super) instrument: InstrumentCode,
     quantity: Quantity,
     amount: Fen,
 }
 
 stored_struct!(ReversedTrade: event, buyer, seller, instrument, quantity, amount);
+
+impl ReversedTrade {
+    pub(super) fn of(trade: &Trade, event: u64) -> Self {
+        let Trade { buyer, seller, instrument, quantity, .. } = *trade;
+        Self {
+            event,
+            buyer,
+            seller,
+            instrument,
+            quantity,
+            amount: trade.amount().unwrap_or_default(),
+        }
+    }
+
+    /// Returns a reversal that adds the trade to the day's sums.
+    fn negated(self) -> Self {
+        let (quantity, amount) = (self.quantity.0.saturating_neg(), self.amount.0.saturating_neg());
+        Self { quantity: Quantity(quantity), amount: Fen(amount), ..self }
+    }
+}
 
 impl Ledger {
     /// Returns the number of the event that reversed a trade, if any.
@@ -58,8 +78,11 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         text::check_line(document, "document")?;
+        if self.controls.corrected_trades.get(&(date, number.0)).is_some_and(|it| !it.is_reversed) {
+            return self.correct_trade(date, number, None, document);
+        }
         let trade = self.reversible_trade(date, number)?;
-        let Trade { buyer, seller, buyer_bank, seller_bank, instrument, quantity, .. } = trade;
+        let Trade { buyer, seller, buyer_bank, seller_bank, quantity, .. } = trade;
         let amount = trade.amount().unwrap_or_default();
         let (loans, sale) =
             (self.outstanding_loans(date, &trade), self.collateral_sale(date, &trade));
@@ -83,10 +106,11 @@ impl Ledger {
         self.post_money(&postings);
         let (payer, payee) = ((seller, seller_bank), (buyer, buyer_bank));
         self.note_repo_payment(RepoPayment { payer, payee, amount });
-        let event = self.next_event();
-        let reversed = ReversedTrade { event, buyer, seller, instrument, quantity, amount };
         self.keep_purchases(date, &trade);
-        self.put(record::ReversedTrade(date, number.0), reversed);
+        self.put(
+            record::ReversedTrade(date, number.0),
+            ReversedTrade::of(&trade, self.next_event()),
+        );
         let what =
             ControlsEvent::TradeReversed { date, trade: number, document: document.to_owned() };
         let receipt = self.record_decision(what, postings);
@@ -118,17 +142,19 @@ impl Ledger {
         }
         let has_objected = |party| day.objections.contains_key(&(party, 1));
         if !has_objected(found.trade.buyer) && !has_objected(found.trade.seller) {
-            let message = messages::no_objection(trade_number, date);
-            return refuse(Reason::UnknownObjection, message);
+            if self.replays(OldRule::CorrectionsNeedDisputes) {
+                return refuse(
+                    Reason::UnknownObjection,
+                    messages::no_objection(trade_number, date),
+                );
+            }
+            self.require_correctable(date)?;
         }
         Ok(found.trade)
     }
 
-    /// Returns the postings that give a trade's allowances back to the seller. The allowances are
-    /// taken from the buyer's `pending_in`, `trading` and `registered` positions, in that order.
-    ///
-    /// The quantity `locked` comes from the buyer's security instead. The seller gets `registered` in
-    /// that position, and the rest in `trading`.
+    /// Returns the postings that give a trade's allowances back to the seller. The seller gets
+    /// `registered` in that position, and the rest in `trading`.
     fn returned_allowances(
         &self,
         trade: &Trade,
@@ -136,7 +162,24 @@ impl Ledger {
         registered: Quantity,
     ) -> Result<Vec<Posting>, Rejection> {
         let Trade { buyer, seller, instrument, quantity, .. } = *trade;
-        let mut held = self.known_balances(buyer, TRADE)?.holding(instrument);
+        let mut postings = self.taken_allowances(buyer, instrument, quantity, locked)?;
+        let trading = Quantity(quantity.0.saturating_sub(registered.0));
+        let given = [(Position::Trading, trading), (Position::Registered, registered)].into_iter();
+        let given = given.filter(|(_, part)| part.0 > 0);
+        postings.extend(given.map(|(position, part)| more_of(seller, instrument, position, part)));
+        Ok(postings)
+    }
+
+    /// Returns the postings that take allowances from an account's `pending_in`, `trading` and
+    /// `registered` positions, in that order. The part `locked` comes from its security instead.
+    pub(super) fn taken_allowances(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        locked: Quantity,
+    ) -> Result<Vec<Posting>, Rejection> {
+        let mut held = self.known_balances(account, TRADE)?.holding(instrument);
         let mut missing = quantity.0.saturating_sub(locked.0);
         let parts =
             [Position::PendingIn, Position::Trading, Position::Registered].map(|position| {
@@ -145,21 +188,15 @@ impl Ledger {
                 (position, Quantity(part))
             });
         let [_, (_, from_trading), _] = parts;
-        let outflow = Outflow::new(buyer, Purpose::TradeReversal);
+        let outflow = Outflow::new(account, Purpose::TradeReversal);
         self.check_outflow(outflow.of_trading(instrument, from_trading), TRADE)?;
         if missing > 0 {
             let free = Quantity(quantity.0.saturating_sub(missing));
-            return Err(insufficient_holding(buyer, instrument, free, quantity));
+            return Err(insufficient_holding(account, instrument, free, quantity));
         }
         let taken =
             parts.into_iter().chain([(Position::Pledged, locked)]).filter(|(_, part)| part.0 > 0);
-        let taken = taken.map(|(position, part)| less_of(buyer, instrument, position, part));
-        let trading = Quantity(quantity.0.saturating_sub(registered.0));
-        let given = [(Position::Trading, trading), (Position::Registered, registered)].into_iter();
-        let given = given.filter(|(_, part)| part.0 > 0);
-        Ok(taken
-            .chain(given.map(|(position, part)| more_of(seller, instrument, position, part)))
-            .collect())
+        Ok(taken.map(|(position, part)| less_of(account, instrument, position, part)).collect())
     }
 
     /// Returns the postings that take `amount` back from a trade's seller. The part `locked` comes
@@ -182,9 +219,16 @@ impl Ledger {
         Ok(parts.map(|(position, part)| cash_debit_posting(seller, bank, position, part)).collect())
     }
 
-    fn reversed_on(&self, dates: RangeInclusive<Date>) -> impl Iterator<Item = &ReversedTrade> {
-        let later = self.controls.reversed_trades.range((*dates.start(), 0)..);
-        later.take_while(move |((date, _), _)| date <= dates.end()).map(|(_, reversed)| reversed)
+    /// Iterates over the reversed trades of some days. A trade that a correction has booked counts
+    /// as a negative reversal.
+    fn reversed_on(&self, dates: RangeInclusive<Date>) -> impl Iterator<Item = ReversedTrade> {
+        let (first, last) = ((*dates.start(), 0), *dates.end());
+        let reversed = self.controls.reversed_trades.range(first..);
+        let reversed = reversed.take_while(move |((date, _), _)| *date <= last).map(|(_, it)| *it);
+        let added = self.controls.corrected_trades.range(first..);
+        let added = added.take_while(move |((date, _), _)| *date <= last).map(|(_, it)| it);
+        let added = added.filter(|it| !it.is_reversed);
+        reversed.chain(added.map(|it| ReversedTrade::of(&it.trade, it.event).negated()))
     }
 
     /// Returns an account's net sales, in tonnes, in the trades of `dates` that were later
@@ -195,7 +239,7 @@ impl Ledger {
         before: u16,
         dates: RangeInclusive<Date>,
     ) -> i128 {
-        let counts = |it: &&ReversedTrade| it.instrument.vintage().is_some_and(|of| of < before);
+        let counts = |it: &ReversedTrade| it.instrument.vintage().is_some_and(|of| of < before);
         self.reversed_on(dates).filter(counts).fold(0_i128, |net, it| {
             let tonnes_of = |party| if party == account { it.quantity.0.into() } else { 0 };
             net.saturating_add(tonnes_of(it.seller)).saturating_sub(tonnes_of(it.buyer))

@@ -56,7 +56,7 @@ impl Ledger {
             && paid <= self.reserved_amount(buyer, buyer_bank).min(money)
     }
 
-    pub(super) fn expected_proceeds(&self, account: AccountId, bank: BankId) -> Fen {
+    pub(crate) fn expected_proceeds(&self, account: AccountId, bank: BankId) -> Fen {
         self.pre_trade.expected_proceeds.get(&(account, bank)).copied().unwrap_or_default()
     }
 

@@ -55,6 +55,21 @@ impl Ledger {
             .collect()
     }
 
+    /// Returns the banks, each with its report for a date and its balance at the end of that date.
+    #[must_use]
+    pub fn banks_as_of(&self, date: Date) -> Vec<BankView> {
+        let dated = |bank: BankView| {
+            let latest = bank.reported.filter(|it| it.as_of == date);
+            let (reported, reported_by) = match self.dated_report(bank.id, date) {
+                Some((report, actor)) => (Some(*report), Some(actor.clone())),
+                None => (latest, latest.and(bank.reported_by.clone())),
+            };
+            let expected_as_reported = Some(self.bank_balance_on(bank.id, date));
+            BankView { reported, expected_as_reported, reported_by, ..bank }
+        };
+        self.banks().into_iter().map(dated).collect()
+    }
+
     /// Returns a settlement bank's name.
     #[must_use]
     pub fn bank_name(&self, bank: BankId) -> Option<&str> {

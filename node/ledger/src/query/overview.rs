@@ -62,8 +62,7 @@ impl Ledger {
             })
         };
         let values = view.holdings.iter().filter_map(value).collect();
-        // Only the latest day can have held trades or open objections, because both prevent the
-        // next day from opening.
+        // Only the latest day can have held trades, because the next opening ends them.
         let day = self.all_days().last_key_value().map(|(_, day)| day);
         let held_count = day.map_or(0, |day| day.trades.by_status.count_held(account));
         let filter = WithdrawalFilter { account: Some(account), bank: None };
@@ -74,7 +73,11 @@ impl Ledger {
             held_trades: day.map(|day| day.held_trades_of(account)).unwrap_or_default(),
             topup_deadline: day.and_then(|day| day.topup_deadline).filter(|_| held_count > 0),
             withdrawals: self.withdrawals_after(filter, 0, usize::MAX),
-            objections: day.map(|day| day.objections_of(account)).unwrap_or_default(),
+            objections: self
+                .all_days()
+                .values()
+                .flat_map(|day| day.objections_of(account))
+                .collect(),
             account: view,
         })
     }

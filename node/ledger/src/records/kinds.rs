@@ -151,6 +151,12 @@ kinds! {
     126 controls::TimeJump;
     127 replay::RulesStart;
     128 cluster::SkippedNumbers;
+    129 settlement::AutomaticDay;
+    130 controls::CorrectedTrade;
+    131 cash::Instruction;
+    132 cash::PaddedReference;
+    133 cash::DatedReport;
+    134 cash::SettlementAccount;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered consecutively and never

@@ -245,12 +245,20 @@ old_rules! {
     Version(17) => {
         /// A trade was held for its buyer's freeze even if the seller was short.
         BuyersFreezeComesFirst,
+        /// A trade could be amended only in a dispute, and reversed only after an objection.
+        CorrectionsNeedDisputes,
+        /// An unfinished day or an unanswered objection stopped the next day.
+        DaysWaitForOfficers,
         /// A failover assigned the same numbers as the ledger that it might have left behind.
         FailoversReuseNumbers,
+        /// A firm could withdraw the money that it owed as trading fees.
+        FeesAreNotKeptBack,
         /// Emissions could be recorded for a future year.
         FutureEmissions,
         /// An identity that had a signing key could omit the signature.
         KeysAreOptional,
+        /// A payment between banks had no number, and leading zeros made a bank reference new.
+        PaymentsAreUnnumbered,
         /// A bank's named staff could give up security without a colleague.
         StaffActAlone,
     }

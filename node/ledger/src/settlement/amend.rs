@@ -1,4 +1,4 @@
-//! Amendments: while a day is disputed, a trade can be replaced or voided.
+//! Amendments: until the delivery begins, a trade can be replaced or voided.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +8,16 @@ use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::settlement::day::{Day, Slot, Totals};
 use crate::settlement::places_so_far::LazyTradesByAccount;
 use crate::settlement::price::PriceLine;
 use crate::settlement::trade::{Place, TradeCheck};
 use crate::types::{Date, DayState, InstrumentCode, Trade, TradeNumber, TradeStatus};
 use crate::validation::text;
+
+/// The dispute reason of a day whose manifest an amendment has made obsolete.
+const AMENDED: &str = "AMENDED";
 
 impl Ledger {
     pub(crate) fn amend_trade(
@@ -23,9 +27,23 @@ impl Ledger {
         replacement: Option<&Trade>,
         reason: &str,
     ) -> Result<Receipt, Rejection> {
-        let day = self.known_day(date)?.running()?.in_state(DayState::Disputed)?;
+        let day = self.known_day(date)?.running()?;
+        if self.replays(OldRule::CorrectionsNeedDisputes) {
+            day.in_state(DayState::Disputed)?;
+        } else if day.cursor > 0 || matches!(day.state, DayState::Delivered | DayState::Final) {
+            return day.wrong_state(Reason::DayState, messages::before_delivery());
+        }
+        let has_manifest = !matches!(day.state, DayState::Open | DayState::Disputed);
         text::check_line(reason, "reason")?;
         let (place, slot) = find_amendable(day, number)?;
+        let Trade { seller, seller_bank, .. } = slot.trade;
+        if day.state == DayState::Open && self.expected_proceeds(seller, seller_bank).0 > 0 {
+            return Err(Rejection::new(
+                Reason::DayState,
+                "date",
+                messages::proceeds_back_orders(seller.0),
+            ));
+        }
         let stream = match replacement {
             None => day.stream.without(&slot.trade),
             Some(trade) => {
@@ -53,6 +71,9 @@ impl Ledger {
         self.change(record::Day(date), |day| day.stream = stream);
         for (code, line) in lines {
             self.put(record::Price(date, code), line);
+        }
+        if has_manifest {
+            self.dispute(date, AMENDED);
         }
         let (before, after, reason) = (slot.trade, replacement.copied(), reason.to_owned());
         self.record(SettlementEvent::TradeAmended { date, before, after, reason }, Vec::new());

@@ -20,16 +20,26 @@ const HASH_MISMATCH: &str = "HASH_MISMATCH";
 impl Ledger {
     pub(crate) fn clear_day(&mut self, date: Date) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Closed)?;
-        let by_account = day.index_by_account(self.last_account() as usize);
+        let clearing = self.compute_clearing(day)?;
+
+        self.store_clearing(date, clearing.clone());
+        Ok(Receipt::Clearing(clearing))
+    }
+
+    pub(super) fn compute_clearing(&self, day: &Day) -> Result<Clearing, Rejection> {
         let clearing = clear(day, self.last_account() as usize);
         check_balance(&clearing.banks)?;
+        Ok(clearing)
+    }
 
-        self.change(record::Day(date), |day| day.state = DayState::Cleared);
-        self.put(record::Clearing(date), clearing.clone());
-        self.index_trades(date, by_account);
+    pub(super) fn store_clearing(&mut self, date: Date, clearing: Clearing) {
+        let Some(day) = self.all_days().get(&date) else { return self.report_missing_day(date) };
+        let by_account = day.index_by_account(self.last_account() as usize);
         let clearing_sha256 = clearing.sha256;
+        self.change(record::Day(date), |day| day.state = DayState::Cleared);
+        self.put(record::Clearing(date), clearing);
+        self.index_trades(date, by_account);
         self.record(SettlementEvent::DayCleared { date, clearing_sha256 }, Vec::new());
-        Ok(Receipt::Clearing(clearing))
     }
 
     pub(crate) fn confirm_clearing(
@@ -39,29 +49,36 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Cleared)?;
         let agreed = day.clearing.as_ref().is_some_and(|clearing| clearing.sha256 == *sha256);
-        let codes: Vec<_> = day.prices.keys().copied().collect();
 
         if agreed {
             self.change(record::Day(date), |day| day.state = DayState::Confirmed);
             self.record(SettlementEvent::ClearingConfirmed { date }, Vec::new());
             return self.day_receipt(date);
         }
-        // The exchange's hash differs, so the day is disputed and its clearing is discarded. The
-        // exchange must amend the trades and send a new manifest.
-        self.change(record::Day(date), |day| {
-            day.state = DayState::Disputed;
-            HASH_MISMATCH.clone_into(&mut day.dispute_reason);
-        });
-        self.remove(record::Clearing(date));
-        self.index_trades(date, TradesByAccount::default());
-        for code in codes {
-            self.change(record::Price(date, code), |line| line.settled = false);
-        }
+        self.dispute(date, HASH_MISMATCH);
         self.record(
             SettlementEvent::ClearingDisputed { date, clearing_sha256: *sha256 },
             Vec::new(),
         );
         self.day_receipt(date)
+    }
+
+    /// Discards a day's clearing and unsettles its prices, until the exchange sends a new manifest.
+    pub(super) fn dispute(&mut self, date: Date, reason: &str) {
+        let Some(day) = self.all_days().get(&date) else { return self.report_missing_day(date) };
+        let (codes, is_cleared) =
+            (Vec::from_iter(day.prices.keys().copied()), day.clearing.is_some());
+        self.change(record::Day(date), |day| {
+            day.state = DayState::Disputed;
+            reason.clone_into(&mut day.dispute_reason);
+        });
+        if is_cleared {
+            self.remove(record::Clearing(date));
+            self.index_trades(date, TradesByAccount::default());
+        }
+        for code in codes {
+            self.change(record::Price(date, code), |line| line.settled = false);
+        }
     }
 
     /// Computes the clearing of a disputed day's trades as they are now. Until a trade is amended or

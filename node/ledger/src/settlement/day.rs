@@ -150,6 +150,13 @@ impl DayHead {
         self.topup_deadline = Some(LedgerTime(now.0.saturating_add(self.topup_window_ms)));
     }
 
+    /// Returns the last moment for the top-up of a party that is allowed `own_ms` from the start of
+    /// the window. No party has less time than the window.
+    pub(crate) fn topups_end(&self, own_ms: i64) -> Option<LedgerTime> {
+        let longer = own_ms.saturating_sub(self.topup_window_ms).max(0);
+        self.topup_deadline.map(|end| LedgerTime(end.0.saturating_add(longer)))
+    }
+
     /// Returns the day's state, or for a suspended day the state in which it will resume.
     pub(crate) fn underlying_state(&self) -> DayState {
         self.suspended_from.unwrap_or(self.state)

@@ -147,10 +147,13 @@ impl Ledger {
     /// Returns whether a buyer or seller still has time to top up. `own_ms` is the time that this
     /// party is allowed, counted from the start of the day's top-up window.
     fn has_time(&self, date: Date, own_ms: i64) -> bool {
-        self.settlement.days.get(&date).is_some_and(|day| {
-            let longer = own_ms.saturating_sub(day.topup_window_ms);
-            day.topup_deadline.is_some_and(|end| self.now().0 <= end.0.saturating_add(longer))
-        })
+        let end = self.settlement.days.get(&date).and_then(|day| day.topups_end(own_ms));
+        end.is_some_and(|end| self.now() <= end)
+    }
+
+    /// Returns whether a trade would stay held if it were decided now.
+    pub(super) fn waits(&self, date: Date, trade: &Trade, terms: &CoverTerms) -> bool {
+        matches!(self.cover_of(date, trade, terms), Err(NoCoverOutcome::Waits))
     }
 
     fn cover_tonnes(

@@ -175,7 +175,7 @@ impl Ledger {
             }
         });
         if end == last {
-            self.instruct_all_interbank();
+            self.instruct_delivery(date);
             self.note_delivery(date);
         }
     }
@@ -317,7 +317,7 @@ impl Ledger {
             if let Some(&Slot { trade, .. }) =
                 self.settlement.days.get(&date).and_then(|day| day.slot(place))
             {
-                self.instruct_held_trade(&trade);
+                self.instruct_held_trade(date, &trade);
             }
             self.note_delivery(date);
         }

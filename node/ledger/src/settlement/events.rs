@@ -59,7 +59,7 @@ topic_events! {
         /// The hash of the clearing as the exchange computed it.
         clearing_sha256: [u8; 32],
     }
-    /// A trade of a disputed day was replaced or voided.
+    /// A trade was replaced or voided before the delivery. A day with a manifest is now disputed.
     TradeAmended = 15 {
         date: Date,
         /// The trade before the amendment.

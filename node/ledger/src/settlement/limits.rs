@@ -15,3 +15,5 @@ pub const TOPUP_WINDOW_LIMIT_MS: i64 = 7 * DAY_MS;
 /// Maximum number of objections per account and day. It is low because an open objection prevents
 /// the next day from opening.
 pub const OBJECTIONS_LIMIT: u32 = 3;
+/// The top-up window of a day whose opening states no other window: two hours.
+pub const DEFAULT_TOPUP_WINDOW_MS: i64 = 7_200_000;

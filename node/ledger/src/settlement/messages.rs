@@ -30,6 +30,9 @@ crate::messages! {
     clearing_imbalance(receives: Phrase, pays: Phrase) = "banks receive {receives} and pay {pays}";
     wrong_state(date: Day, state: Text, needed: Phrase) =
         "{date} is {state}, but this operation requires {needed}";
+    proceeds_back_orders(account: Integer) =
+        "account {account} can reserve the proceeds of its sales for new orders; amend its sale after \
+         the manifest, or release the reservations of all accounts first";
     resumed_day() = "the day resumed by two registry officers";
     unknown_day(date: Day) = "no settlement day {date}; open it first";
     return_exceeds_debt(
@@ -69,6 +72,13 @@ crate::messages! {
         "{last} is {state}; it must be FINAL before {date} opens";
     previous_day_has_objections(last: Day, open: Integer) =
         "{last} has {open} unanswered objections";
+    earlier_day_unopened(date: Day, first: Day) =
+        "the next trading day is {first}, not {date}; settle that day first, even if it has no \
+         trades, or ask two registry officers to skip it";
+    clearing_differs(date: Day) =
+        "the exchange's clearing of {date} differs from the registry's, so this request changed nothing; \
+         compare the trades, including those that were settled immediately";
+    before_delivery() = "a day whose delivery has not begun";
     price_not_positive(price: Yuan) = "price is {price}, it must be at least 0.01";
     instrument_already_traded(instrument: Instrument, date: Day) =
         "{instrument} has already been traded on {date} under its current price limits";

@@ -4,6 +4,7 @@
 pub(crate) mod account_trades;
 pub(crate) mod amend;
 pub(crate) mod auction;
+mod automatic;
 pub(crate) mod chunk;
 pub(crate) mod clearing;
 pub(crate) mod day;

@@ -18,8 +18,15 @@ impl Ledger {
         date: Date,
         topup_window_ms: i64,
     ) -> Result<Receipt, Rejection> {
+        if self.is_opened_automatically(date, topup_window_ms) {
+            return self.day_receipt(date);
+        }
         self.check_opening(date, topup_window_ms)?;
 
+        let previous = self.all_days().last_key_value();
+        if let Some((&last, _)) = previous.filter(|(_, day)| day.state != DayState::Final) {
+            self.finish_day(last)?;
+        }
         self.keep_delays();
         self.put(record::Day(date), DayHead::new(topup_window_ms));
         let closes = self.all_instruments().iter().map(|(code, known)| (*code, known.last_close));
@@ -32,11 +39,19 @@ impl Ledger {
         self.day_receipt(date)
     }
 
+    /// Returns whether the ledger may have opened this day just as an officer now asks.
+    fn is_opened_automatically(&self, date: Date, topup_window_ms: i64) -> bool {
+        let mut latest = self.all_days().values().rev();
+        latest.next().is_some_and(|day| {
+            (day.date, day.state, day.topup_window_ms) == (date, DayState::Open, topup_window_ms)
+        }) && latest.next().is_some_and(|previous| self.automatic_day() == Some(previous.date))
+    }
+
     pub(crate) fn new_price_line(&self, previous_close: Price) -> PriceLine {
         PriceLine::opening(previous_close, !self.replays(OldRule::OpeningPriceByArrival))
     }
 
-    fn check_opening(&self, date: Date, topup_window_ms: i64) -> Result<(), Rejection> {
+    pub(super) fn check_opening(&self, date: Date, topup_window_ms: i64) -> Result<(), Rejection> {
         let refuse = |reason, message| Err(Rejection::new(reason, "date", message));
         span::check(topup_window_ms, TOPUP_WINDOW_LIMIT_MS, "topup_window_ms")?;
         if is_weekend(date) {
@@ -52,7 +67,7 @@ impl Ledger {
             if date <= *last {
                 return refuse(Reason::DayOrder, messages::day_out_of_order(date, last));
             }
-            if previous.state != DayState::Final {
+            if previous.state != DayState::Final && !self.can_finish(previous) {
                 let state = state_name(previous.state);
                 return refuse(
                     Reason::PreviousDayUnresolved,
@@ -61,7 +76,7 @@ impl Ledger {
             }
             // An objection can be raised even after the day is finalized.
             let open = previous.open_objections();
-            if open > 0 {
+            if open > 0 && self.replays(OldRule::DaysWaitForOfficers) {
                 let message = messages::previous_day_has_objections(last, open);
                 return refuse(Reason::ObjectionOpen, message);
             }
@@ -69,11 +84,11 @@ impl Ledger {
         Ok(())
     }
 
-    /// Returns whether opening this date would skip an earlier trading day, which could then never
-    /// be settled.
-    pub(crate) fn skips_a_day(&self, date: Date) -> bool {
-        let last = self.settlement.days.last_key_value().map(|(last, _)| *last);
-        last.and_then(|last| self.openable_day(last, date)).is_some_and(|first| first < date)
+    /// Returns the first trading day that the opening of this date would skip. Such a day could
+    /// never be settled.
+    pub(crate) fn first_skipped_day(&self, date: Date) -> Option<Date> {
+        let (last, _) = self.settlement.days.last_key_value()?;
+        self.openable_day(*last, date).filter(|first| *first < date)
     }
 
     /// Returns the first date from `from` to `to` for which a settlement day can still be opened.

@@ -121,12 +121,16 @@ impl Ledger {
             ));
         }
 
+        self.make_final(date);
+        self.day_receipt(date)
+    }
+
+    pub(super) fn make_final(&mut self, date: Date) {
         self.fix_delivered_prices(date);
         self.change(record::Day(date), |day| day.state = DayState::Final);
         self.record(SettlementEvent::DayFinal { date }, Vec::new());
         self.accrue_trading_fees(date);
         self.watch_pledges_at_margin_prices(date);
-        self.day_receipt(date)
     }
 }
 

@@ -26,6 +26,8 @@ tables! {
         in tonnes_owed: BTreeMap<(AccountId, InstrumentCode), Quantity>;
     DeliveredPrice(instrument: InstrumentCode)
         in delivered_prices: BTreeMap<InstrumentCode, crate::types::Price>;
+    /// The last day that the exchange left to the ledger, and the time at which it did so.
+    AutomaticDay() in automatic_day: Option<(Date, crate::types::LedgerTime)>;
 }
 
 impl Claimant for SettlementTables {

@@ -44,6 +44,9 @@ pub(crate) const ROWS: &[Row] = &[
         let paid = traded(DayState::Final).after([charge(BUYER, ICBC, "2021-12-16")]);
         (paid, charge(BUYER, ABC, "2021-12-16"))
     }),
+    (Reason::FeesOwed, "amount_yuan", || {
+        (traded(DayState::Final), withdraw(SELLER, ABC, Fen(430_600)))
+    }),
     (Reason::ParameterInUse, "valid_from_date", || {
         let row = set_for(Name::TradingFee, Scope::All, "1", Some("2021-12-16"));
         (traded(DayState::Open), row)

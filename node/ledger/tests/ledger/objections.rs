@@ -6,11 +6,11 @@ use crate::fixture::*;
 
 #[test]
 fn an_account_objects_three_times_until_the_next_day_opens() {
-    let mut it = Checked::new(World::with_trades(&[trade(1)], DayState::Final))
+    let it = Checked::new(World::with_trades(&[trade(1)], DayState::Final))
         .on("2021-12-17")
         .after([object(SELLER)]);
-    assert_eq!(it.refused(open_day(date("2021-12-17"))).reason, Reason::ObjectionOpen);
-    let mut it = it.after([resolve(SELLER), open_day(date("2021-12-17"))]);
+    // The open objection does not stop the next day, and can still be resolved.
+    let mut it = it.after([open_day(date("2021-12-17")), resolve(SELLER)]);
     assert_eq!(it.refused(object(BUYER)).reason, Reason::ObjectionLate);
     assert_eq!(it.refused(resolve(SELLER)).reason, Reason::UnknownObjection);
 

@@ -240,7 +240,7 @@ const ROWS: &[Row] = &[
     (Reason::DayState, "date", || (at(DayState::Closed), confirm_clearing([0; 32]))),
     (Reason::DayState, "date", || (suspended(), Command::ClearDay(today()))),
     // Amendments.
-    (Reason::DayState, "date", || (at(DayState::Cleared), amend(1, None))),
+    (Reason::DayState, "date", || (at(DayState::Delivered), amend(1, None))),
     (Reason::UnknownTrade, "trade_number", || (at(DayState::Disputed), amend(3, None))),
     (Reason::UnknownTrade, "trade_number", || {
         let mut world = at(DayState::Open);

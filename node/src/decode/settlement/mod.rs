@@ -5,8 +5,9 @@ pub(crate) mod trade;
 pub(crate) mod trading;
 
 use registry_ledger::{
-    Command, DELIVERY_STEP_LIMIT, Date, Fen, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, Manifest, Quantity,
-    Reason, Rejection, TOPUP_WINDOW_LIMIT_MS, Trade, TradeNumber, amount,
+    Command, DEFAULT_TOPUP_WINDOW_MS, DELIVERY_STEP_LIMIT, Date, Fen, HELD_TRADES_LIMIT,
+    HOLIDAYS_LIMIT, Manifest, Quantity, Reason, Rejection, TOPUP_WINDOW_LIMIT_MS, Trade,
+    TradeNumber, amount,
 };
 use registry_proto::registry::{
     AmendTradeRequest, ConfirmClearingRequest, DayRequest, HeldTradesRequest, OpenDayRequest,
@@ -18,9 +19,6 @@ use registry_proto::storage::DeliverTrades;
 use super::wire::{plain_bytes, plain_text};
 use super::{CanonicalTrades, fields};
 use crate::decode::messages;
-
-/// Default top-up window: two hours.
-pub(crate) const DEFAULT_TOPUP_WINDOW_MS: i64 = 7_200_000;
 
 pub(crate) fn set_holidays(message: &SetHolidaysRequest) -> Result<Command, Rejection> {
     if message.dates.len() > HOLIDAYS_LIMIT {
@@ -78,6 +76,7 @@ macro_rules! of_day {
 }
 
 of_day! {
+    open_next_day: DayRequest => OpenNextDay;
     clear_day: DayRequest => ClearDay;
     issue_statements: DayRequest => IssueStatements;
     finalize_day: DayRequest => FinalizeDay;
@@ -97,6 +96,13 @@ pub(crate) fn fail_held(message: &HeldTradesRequest) -> Result<Command, Rejectio
 
 pub(crate) fn confirm_clearing(message: &ConfirmClearingRequest) -> Result<Command, Rejection> {
     Ok(Command::ConfirmClearing {
+        date: fields::date(&message.date, "date")?,
+        clearing_sha256: fields::sha256(&message.clearing_sha256, "clearing_sha256")?,
+    })
+}
+
+pub(crate) fn settle_day(message: &ConfirmClearingRequest) -> Result<Command, Rejection> {
+    Ok(Command::SettleDay {
         date: fields::date(&message.date, "date")?,
         clearing_sha256: fields::sha256(&message.clearing_sha256, "clearing_sha256")?,
     })

@@ -99,6 +99,7 @@ fn text(field: &str) -> &'static str {
         "holder" => "bank/102",
         "role" => "bank",
         _ if field.ends_with("instrument") => "CEA-2020",
+        _ if field == "instruction_number" => "PAY-20211216-0",
         _ if field.ends_with("date") || field == "dates" => "2021-12-16",
         _ if field.ends_with("_yuan") => "43.16",
         _ => "text",

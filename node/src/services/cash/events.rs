@@ -34,6 +34,10 @@ events! {
     BalanceReported { bank_id: bank, as_of_date: as_of, balance_yuan: balance };
     PaymentReferenced { bank_id: bank, bank_reference: reference };
     PaymentDated { bank_id: bank, bank_date: date, bank_account: account, amount_yuan: amount };
+    InstructionConfirmed {
+        bank_id: bank, date: date, trade_number: trade, amount_yuan: amount,
+        bank_reference: reference, bank_date: bank_date
+    };
     PaidOut { document: document };
     TradingFeesCharged { account_id: account, through_date: through, fee_yuan: fee };
     WithdrawalReopened { withdrawal_id: withdrawal, account_id: account, bank_id: bank };

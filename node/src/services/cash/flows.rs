@@ -3,7 +3,8 @@
 use futures::StreamExt as _;
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
-    AccountId, BankId, BankView, Fen, Ledger, PaymentInstructions, WithdrawalFilter,
+    AccountId, BankId, BankView, Fen, Instruction, InstructionNumber, Ledger, PaymentInstructions,
+    WithdrawalFilter,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::Stamp;
@@ -79,7 +80,11 @@ pub(in crate::services) async fn reconciliation(
                 id => Some(ledger.known_bank_id(fields::bank(id, "bank_id")?)?),
             };
             let wanted = |bank: BankId| only.is_none_or(|only| only == bank);
-            let banks = ledger.banks().into_iter().filter(|bank| wanted(bank.id));
+            let banks = match message.as_of_date.as_str() {
+                "" => ledger.banks(),
+                date => ledger.banks_as_of(fields::date(date, "as_of_date")?),
+            };
+            let banks = banks.into_iter().filter(|bank| wanted(bank.id));
             let claims = ledger.claims_after(only, AccountId(after), BankId(after_bank));
             let mut claims: Vec<_> = claims.take(limit + 1).collect();
             let more = claims.len() > limit;
@@ -95,6 +100,28 @@ pub(in crate::services) async fn reconciliation(
         next_after_account_id: last.map_or(0, |claim| claim.account_id),
         next_after_bank_id: last.map_or(0, |claim| claim.bank_id),
         claims,
+    }))
+}
+
+pub(in crate::services) async fn find_payments(
+    gateway: &Gateway,
+    message: &proto::FindPaymentsRequest,
+) -> Reply<proto::FindPaymentsReply> {
+    let find = |ledger: &Ledger| {
+        let bank = ledger.known_bank_id(fields::bank(message.bank_id, "bank_id")?)?;
+        let found = ledger.find_payments(bank, &message.bank_references)?;
+        let payments = found.into_iter().map(|(reference, payment)| proto::BookedPayment {
+            bank_reference: reference.to_owned(),
+            event: payment.event,
+            booked_at_ms: payment.booked_at.0,
+        });
+        Ok((payments.collect(), ledger.last_reversed_event()))
+    };
+    let (stamp, (payments, last_reversed_event)) = gateway.read(message.consistency, find).await?;
+    Ok(Response::new(proto::FindPaymentsReply {
+        stamp: Some(stamp),
+        payments,
+        last_reversed_event,
     }))
 }
 
@@ -117,11 +144,20 @@ pub(in crate::services) async fn payment_instructions(
     gateway: &Gateway,
     message: &proto::GetPaymentInstructionsRequest,
 ) -> Reply<BoxStream<proto::GetPaymentInstructionsReply>> {
-    let add_up = |basis| added_up(gateway, message, basis);
-    let (stamp, found) = gateway.answer(message.consistency, add_up).await?;
+    let add_up = |basis| async move {
+        let (stamp, found) = added_up(gateway, message, basis).await?;
+        let list =
+            |ledger: &Ledger| Ok(instructions(ledger.instructions_on(found.date, found.bank)));
+        let (_, numbered) = gateway.look(basis, list).await?;
+        Ok((stamp, found, numbered))
+    };
+    let (stamp, found, mut numbered) = gateway.answer(message.consistency, add_up).await?;
     let messages = messages_of(found.lines.len());
     // Messages are built lazily, as the caller reads them.
-    let replies = futures::stream::iter(0..messages).map(move |n| Ok(part(&stamp, &found, n)));
+    let replies = futures::stream::iter(0..messages).map(move |n| {
+        let instructions = std::mem::take(&mut numbered);
+        Ok(proto::GetPaymentInstructionsReply { instructions, ..part(&stamp, &found, n) })
+    });
     Ok(Response::new(Box::pin(replies)))
 }
 
@@ -195,7 +231,18 @@ fn part(
                 net_yuan: format_yuan(line.net),
             })
             .collect(),
+        instructions: Vec::new(),
     }
+}
+
+fn instructions(all: Vec<(InstructionNumber, Instruction)>) -> Vec<proto::InterbankInstruction> {
+    let encoded = all.into_iter().map(|(number, Instruction { amount, paid })| {
+        let (bank_date, bank_reference) =
+            paid.map(|(date, reference)| (date.to_string(), reference)).unwrap_or_default();
+        let (instruction_number, amount_yuan) = (number.to_string(), format_yuan(amount));
+        proto::InterbankInstruction { instruction_number, amount_yuan, bank_reference, bank_date }
+    });
+    encoded.collect()
 }
 
 fn reconciled(ledger: &Ledger, bank: BankView) -> proto::Reconciliation {
@@ -215,6 +262,8 @@ fn reconciled(ledger: &Ledger, bank: BankView) -> proto::Reconciliation {
         expected_as_reported_yuan: bank.expected_as_reported.map(format_yuan).unwrap_or_default(),
         reported_by: bank.reported_by.unwrap_or_default(),
         uninstructed_yuan: format_yuan(ledger.uninstructed_interbank(bank.id)),
+        open_instructions: instructions(ledger.unconfirmed_instructions(bank.id)),
+        settlement_account: ledger.settlement_account(bank.id).to_owned(),
         name: bank.name,
     }
 }

@@ -71,6 +71,7 @@ impl CashService for Cash {
         charge_trading_fees: ChargeTradingFees(ChargeTradingFeesRequest) -> ChargeTradingFeesReply;
         return_tonnes: ReturnTonnes(ReturnTonnesRequest) -> ReturnTonnesReply;
         report_balance: ReportBalance(ReportBalanceRequest) -> ReportBalanceReply;
+        confirm_instruction: ConfirmInstruction(ConfirmInstructionRequest) -> ConfirmInstructionReply;
     }
 
     async fn deposit(
@@ -134,6 +135,14 @@ impl CashService for Cash {
     ) -> Result<Response<proto::GetReconciliationReply>, Status> {
         let _caller = Caller::of_bank(request.extensions(), request.get_ref().bank_id)?;
         flows::reconciliation(&self.0, &request.into_inner()).await
+    }
+
+    async fn find_payments(
+        &self,
+        request: Request<proto::FindPaymentsRequest>,
+    ) -> Result<Response<proto::FindPaymentsReply>, Status> {
+        let _caller = Caller::of_bank(request.extensions(), request.get_ref().bank_id)?;
+        flows::find_payments(&self.0, request.get_ref()).await
     }
 
     async fn get_payment_instructions(

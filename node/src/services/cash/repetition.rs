@@ -62,7 +62,7 @@ impl IncomingPayment {
         let find = |ledger: &Ledger| {
             let bank = fields::bank(self.bank_id, "bank_id")?;
             let reference = BankReference::parse(&self.bank_reference)?;
-            Ok((ledger.payment(bank, &reference), ledger.next_event()))
+            Ok((ledger.payment_however_padded(bank, &reference), ledger.next_event()))
         };
         let (_, (payment, next_event)) =
             gateway.read(Consistency::Linearizable.into(), find).await.ok()?;
@@ -81,7 +81,7 @@ impl IncomingPayment {
             LiveHistory::of(gateway, Basis::Quorum).look_up(read).await.ok()?;
         let account = match payment.booked_as {
             BookedAs::Account { account } => Some(account),
-            BookedAs::Suspense { .. } | BookedAs::Reserve {} => None,
+            BookedAs::Suspense { .. } | BookedAs::Reserve {} | BookedAs::Settlement {} => None,
         };
         let booked_on = beijing_date(payment.booked_at);
         Some(EarlierBooking {

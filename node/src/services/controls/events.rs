@@ -10,6 +10,9 @@ events! {
     BankSecondPersonSet { bank_id: bank, is_required: required, document: document };
     TimeSetBack { from_time_ms: from, document: document };
     TradeReversed { date: date, trade_number: trade, document: document };
+    TradeCorrected {
+        date: date, trade_number: trade, before: before, after: after, document: document
+    };
     Proposed { proposal_id: proposal, content_sha256: content_sha256, expires_at_ms: expires_at };
     Approved { proposal_id: proposal, maker: maker };
     Declined { proposal_id: proposal, reason: reason };

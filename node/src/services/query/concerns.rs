@@ -123,6 +123,9 @@ fn concerns(ledger: &Ledger, command: Option<Command>, account: AccountId) -> bo
     }
     // The remaining commands name the account in other fields, or refer to its pledges or freezes.
     match command {
+        Some(Command::TradeCorrection(order)) => {
+            order.trade.is_some_and(|it| named(it.buyer_account) || named(it.seller_account))
+        }
         Some(Command::PledgeActivation(asked)) => pledged(asked.pledge_id),
         Some(Command::PledgeEnforcement(asked)) => pledged(asked.pledge_id),
         Some(Command::CourtRelease(asked)) => pledged(asked.pledge_id),

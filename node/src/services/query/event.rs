@@ -59,14 +59,21 @@ pub(in crate::services) struct Events(pub(in crate::services) Gateway);
 pub(in crate::services) struct EventSelection {
     about: Option<Subject>,
     audience: Audience,
+    /// Whether only the outcomes of trades are returned, as the exchange sees them.
+    only_outcomes: bool,
 }
 
 impl EventSelection {
-    const EVERYTHING: Self = Self { about: None, audience: Audience::Registry };
+    const EVERYTHING: Self =
+        Self { about: None, audience: Audience::Registry, only_outcomes: false };
 
     /// Selects all events about the pledges to a bank.
     pub(in crate::services) fn of_pledgee(bank: BankId) -> Self {
-        Self { about: Some(Subject::Pledgee(bank)), audience: Audience::Bank(bank) }
+        Self {
+            about: Some(Subject::Pledgee(bank)),
+            audience: Audience::Bank(bank),
+            ..Self::EVERYTHING
+        }
     }
 
     /// Returns the selection for a firm or bank that queries one pledge, or `None` for any other
@@ -83,7 +90,7 @@ impl EventSelection {
             _ => return Ok(None),
         };
         let audience = audience.map_err(|refused| status::rejected(&refused))?;
-        Ok(Some(Self { about, audience }))
+        Ok(Some(Self { about, audience, ..Self::EVERYTHING }))
     }
 
     /// Checks that the caller is a party to the pledge. The rejection is the same as for a pledge
@@ -112,10 +119,10 @@ impl EventService for Events {
         &self,
         request: Request<ListEventsRequest>,
     ) -> Result<Response<ListEventsReply>, Status> {
-        let about = about(request.get_ref().filter.as_ref())?;
-        let wanted = match EventSelection::by_party(&request, about)? {
+        let filter = request.get_ref().filter.as_ref();
+        let wanted = match EventSelection::by_party(&request, about(filter)?)? {
             Some(wanted) => wanted,
-            None => wanted(&request, about)?,
+            None => wanted(&request, filter)?,
         };
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
@@ -132,7 +139,7 @@ impl EventService for Events {
         &self,
         request: Request<WatchEventsRequest>,
     ) -> Result<Response<Self::WatchEventsStream>, Status> {
-        let wanted = wanted(&request, about(request.get_ref().filter.as_ref())?)?;
+        let wanted = wanted(&request, request.get_ref().filter.as_ref())?;
         let WatchEventsRequest { after_event, history, .. } = request.into_inner();
         Ok(Response::new(watch(self.0.clone(), wanted, after_event, history)))
     }
@@ -226,9 +233,10 @@ pub(in crate::services) fn watch(
     replies.boxed()
 }
 
-/// Determines which events the caller may see for the filter `about`. A firm must filter by its own
+/// Determines which events the caller may see for a filter. A firm must filter by its own
 /// account, and a bank by its own id.
-fn wanted<T>(request: &Request<T>, about: Option<Subject>) -> Result<EventSelection, Status> {
+fn wanted<T>(request: &Request<T>, filter: Option<&EventFilter>) -> Result<EventSelection, Status> {
+    let about = about(filter)?;
     let caller = match about {
         Some(Subject::Account(id)) => Caller::of_account(request.extensions(), id.0.into())?,
         Some(Subject::Bank(id)) => Caller::of_bank(request.extensions(), id.0.into())?,
@@ -239,16 +247,24 @@ fn wanted<T>(request: &Request<T>, about: Option<Subject>) -> Result<EventSelect
         Some(Subject::Bank(id)) if caller.scope == Scope::Own => Audience::Bank(id),
         _ => Audience::Registry,
     };
-    Ok(EventSelection { about, audience })
+    let asks_for_outcomes =
+        matches!(filter, Some(EventFilter { about: Some(About::TradeOutcomes(_)) }));
+    let is_exchange = caller.principal.role == Role::Exchange;
+    let names_trades = matches!(about, Some(Subject::Day(_) | Subject::Trade(..)));
+    if is_exchange && !asks_for_outcomes && !names_trades {
+        return Err(caller.denied("read other events than the outcomes of trades").into());
+    }
+    Ok(EventSelection { about, audience, only_outcomes: asks_for_outcomes || is_exchange })
 }
 
 fn about(filter: Option<&EventFilter>) -> Result<Option<Subject>, Status> {
     let about = filter.and_then(|filter| filter.about.as_ref());
-    about.map(subject).transpose().map_err(|refused| status::rejected(&refused))
+    about.map_or(Ok(None), subject).map_err(|refused| status::rejected(&refused))
 }
 
-fn subject(about: &About) -> Result<Subject, Rejection> {
-    Ok(match about {
+fn subject(about: &About) -> Result<Option<Subject>, Rejection> {
+    Ok(Some(match about {
+        About::TradeOutcomes(_) => return Ok(None),
         About::AccountId(id) => Subject::Account(fields::account(*id, "filter.account_id")?),
         About::Instrument(code) => {
             Subject::Instrument(fields::instrument(code, "filter.instrument")?)
@@ -274,7 +290,7 @@ fn subject(about: &About) -> Result<Subject, Rejection> {
             Subject::Platform(PlatformId(id))
         }
         About::RepoId(id) => Subject::Repo(RepoId(*id)),
-    })
+    }))
 }
 
 /// The matching events, and the number of the last event that was scanned.
@@ -298,8 +314,10 @@ async fn page(
         .read_as(limit.kind, move |history| {
             feed_history::check(history.journal(), &claimed)?;
             let (stored, through) = found(history, wanted, after, last, limit)?;
-            let shown = stored.into_iter().map(|stored| {
-                shown(stored, wanted).map_err(|error| history.damaged(error.to_string()))
+            let shown = stored.into_iter().filter_map(|stored| {
+                shown(stored, wanted)
+                    .map_err(|error| history.damaged(error.to_string()))
+                    .transpose()
             });
             let events = shown.collect::<Result<_, _>>()?;
             Ok(Page {
@@ -381,15 +399,21 @@ fn found(
     Ok((events, if all { last } else { through }))
 }
 
-fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, CorruptRecord> {
+fn shown(
+    stored: StoredEvent,
+    wanted: EventSelection,
+) -> Result<Option<proto::Event>, CorruptRecord> {
     let event = Event::from_bytes(&stored.bytes)?;
-    Ok(match (wanted.audience, wanted.about) {
+    if wanted.only_outcomes {
+        return Ok(view::event::for_exchange(&event));
+    }
+    Ok(Some(match (wanted.audience, wanted.about) {
         (Audience::Registry, _) => events::event(&event, stored.bytes),
         (Audience::Bank(bank), Some(Subject::Pledge(_) | Subject::Pledgee(_))) => {
             view::event::for_lender(bank, &event)
         }
         (audience, _) => view::event::event(audience, &event),
-    })
+    }))
 }
 
 /// The text that identifies the journal up to a stream's position.

@@ -107,6 +107,7 @@ fn line(ledger: &Ledger, price: &DailyPrice) -> proto::DailyPrice {
         listed_upper_limit_yuan,
         block_lower_limit_yuan,
         block_upper_limit_yuan,
+        corrected_trade_count: ledger.corrected_trade_count(price.date, price.instrument),
         ..encode::daily_price(price)
     }
 }

@@ -23,6 +23,8 @@ pub(super) fn add(ledger: &Ledger, account: AccountId, to: &mut GetOverviewReply
         instrument: instrument.to_string(),
         owed_tco2e: owed.0,
     });
+    let fees = Some(ledger.fees_owed(account)).filter(|fees| fees.0 > 0);
+    to.fees_owed_yuan = fees.map(format_yuan).unwrap_or_default();
     to.tonnes_owed = owed.collect();
     let locked = ledger.tonnes_owed_by(account).flat_map(|(instrument, _)| {
         ledger.locked_proceeds_of(account, instrument).map(move |(bank, locked)| LockedProceeds {

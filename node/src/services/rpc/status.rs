@@ -429,6 +429,7 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::NoGap
         | Reason::OwedForTrades
         | Reason::ReserveOwed
+        | Reason::FeesOwed
         | Reason::BankShort
         | Reason::DeadlineMissed
         | Reason::FiguresDiffer

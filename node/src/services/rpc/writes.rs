@@ -44,6 +44,7 @@ replies! {
         holding: Some(encode::holding(instrument, &holding))
     };
     OpenBankReply: Receipt::Done => {};
+    ConfirmInstructionReply: Receipt::Done => {};
     DepositReply: Receipt::Cash(bank, balance) => { balance: Some(encode::cash(bank, &balance)) };
     WithdrawalReply: Receipt::Withdrawal(step, balance) => {
         withdrawal: Some(encode::withdrawal(&step)),

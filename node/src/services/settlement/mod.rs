@@ -23,7 +23,8 @@ use crate::decode::fields;
 use crate::security::{Caller, Scope};
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::writes::writes;
-use crate::services::view::trade::day_for_participant;
+use crate::services::view::Audience;
+use crate::services::view::trade::{corrected, day_for_participant};
 use crate::services::{encode, messages};
 
 pub(super) struct Settlement(pub(super) Gateway, pub(super) Arc<submit_trades::Turns>);
@@ -38,6 +39,8 @@ impl SettlementService for Settlement {
     writes! {
         set_holidays: SetHolidays(SetHolidaysRequest) -> DayReply;
         open_day: OpenDay(OpenDayRequest) -> DayReply;
+        open_next_day: OpenNextDay(DayRequest) -> DayReply;
+        settle_day: SettleDay(ConfirmClearingRequest) -> DayReply;
         submit_manifest: SubmitManifest(SubmitManifestRequest) -> DayReply;
         clear_day: ClearDay(DayRequest) -> ClearingReply;
         confirm_clearing: ConfirmClearing(ConfirmClearingRequest) -> DayReply;
@@ -182,7 +185,7 @@ impl SettlementService for Settlement {
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
         let _held = self.0.fetch_day(&message.date).await?;
-        let (stamp, (trades, more)) = self
+        let (stamp, (trades, more, corrections)) = self
             .0
             .read(message.consistency, |ledger| {
                 let date = fields::date(&message.date, "date")?;
@@ -198,7 +201,11 @@ impl SettlementService for Settlement {
                         .unwrap_or_default(),
                     ..encode::trade_record(record)
                 });
-                Ok((trades.collect::<Vec<_>>(), more))
+                let corrections = match (filter, message.after_sequence) {
+                    (None, 0) => ledger.corrected_trades_on(date),
+                    _ => Vec::new(),
+                };
+                Ok((trades.collect::<Vec<_>>(), more, corrections))
             })
             .await?;
         let last = trades.last().map_or(0, |record| record.sequence);
@@ -206,6 +213,7 @@ impl SettlementService for Settlement {
             stamp: Some(stamp),
             trades,
             next_after_sequence: if more { last } else { 0 },
+            corrections: corrected(Audience::Registry, &corrections),
         }))
     }
 }

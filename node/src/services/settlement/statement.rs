@@ -49,9 +49,14 @@ async fn page(
     let (audience, after) = (Audience::of_account(caller, account), request.after_sequence);
     let read = move |source: &LiveHistory| {
         history::index_day(source, date);
-        let (stamp, (trades, reversals)) = source
-            .stamped(|ledger| (ledger.own_trades(date, account), ledger.trade_reversals_on(date)));
+        let (stamp, (trades, reversals, mut corrections)) = source.stamped(|ledger| {
+            let corrections = ledger.corrected_trades_on(date);
+            (ledger.own_trades(date, account), ledger.trade_reversals_on(date), corrections)
+        });
+        corrections.retain(|it| [it.trade.buyer, it.trade.seller].contains(&account));
         let mut statement = Statement::of(date, account, trades.read(source)?);
+        let (_, (fee, net)) =
+            source.stamped(|ledger| ledger.fee_and_net(date, statement.bought, statement.sold));
         statement.lines.retain(|line| line.sequence > after);
         let has_more = statement.lines.len() > limit;
         statement.lines.truncate(limit);
@@ -61,7 +66,8 @@ async fn page(
             let shown = view::trade::record(audience, record)?;
             let reversal_event = reversals.get(&record.trade.number).copied().unwrap_or_default();
             let (trade, status, reason) = (shown.trade, shown.status, shown.reason);
-            Some(StatementLine { trade, status, reason, reversal_event })
+            let amount_yuan = record.trade.amount().map(format_yuan).unwrap_or_default();
+            Some(StatementLine { trade, status, reason, reversal_event, amount_yuan })
         };
         Ok(GetStatementReply {
             stamp: Some(stamp),
@@ -71,6 +77,9 @@ async fn page(
             bought_yuan: format_yuan(statement.bought),
             sold_yuan: format_yuan(statement.sold),
             next_after_sequence,
+            fee_yuan: format_yuan(fee),
+            net_yuan: format_yuan(net),
+            corrections: view::trade::corrected(audience, &corrections),
         })
     };
     LiveHistory::of(gateway, basis).read(read).await

@@ -5,7 +5,10 @@
 //! until it has a row in `may_read`. A new field of an event does not compile until its row names
 //! it.
 
-use registry_ledger::journal::{self, Event, EventKind, FreezeEvent, Posting, RepoEvent};
+use registry_ledger::journal::{
+    self, CashEvent, ControlsEvent, Event, EventKind, FreezeEvent, Posting, RepoEvent,
+    SettlementEvent,
+};
 use registry_ledger::{AccountId, BankId, PledgeRef};
 use registry_proto::registry as proto;
 use registry_proto::registry::event::What;
@@ -26,8 +29,38 @@ pub(in crate::services) fn for_lender(bank: BankId, event: &Event) -> proto::Eve
     without_postings(Audience::Bank(bank), event)
 }
 
+/// Returns an event that the exchange may read, because it is about the outcome of its trades.
+pub(in crate::services) fn for_exchange(event: &Event) -> Option<proto::Event> {
+    use SettlementEvent as Day;
+    let what = match event.what {
+        EventKind::Settlement(
+            Day::DayOpened { .. }
+            | Day::TradeAmended { .. }
+            | Day::TradesSettled { .. }
+            | Day::TradesDelivered { .. }
+            | Day::HeldTradesTried { .. }
+            | Day::DaySuspended { .. }
+            | Day::DayResumed { .. }
+            | Day::DayFinal { .. },
+        )
+        | EventKind::Controls(
+            ControlsEvent::TradeReversed { .. } | ControlsEvent::TradeCorrected { .. },
+        ) => events::what(&event.what),
+        // The buyer's whole debt is private.
+        EventKind::Cash(CashEvent::ReserveUsed { date, trade, .. }) => {
+            let (date, trade_number) = (date.to_string(), trade.0);
+            What::ReserveUsed(proto::ReserveUsed { date, trade_number, ..Default::default() })
+        }
+        _ => return None,
+    };
+    Some(header(event, Some(what)))
+}
+
 fn without_postings(audience: Audience, event: &Event) -> proto::Event {
-    let what = content(audience, &event.what);
+    header(event, content(audience, &event.what))
+}
+
+fn header(event: &Event, what: Option<What>) -> proto::Event {
     proto::Event {
         event: event.ordinal,
         log_index: event.log_index,
@@ -59,6 +92,13 @@ pub(in crate::services) fn content(audience: Audience, what: &EventKind) -> Opti
     match (audience, what) {
         _ if audience == Audience::Registry || may_read(audience, what) => Some(events::what(what)),
         (Audience::Bank(bank), EventKind::Freeze(freeze)) => freeze_for_bank(bank, freeze),
+        // The trades name the other party.
+        (_, EventKind::Controls(ControlsEvent::TradeCorrected { date, trade, document, .. })) => {
+            let (date, trade, document) = (*date, *trade, document.clone());
+            let shown =
+                ControlsEvent::TradeCorrected { date, trade, before: None, after: None, document };
+            Some(events::what(&shown.into()))
+        }
         _ => None,
     }
 }
@@ -138,7 +178,8 @@ fn may_read(reader: Audience, what: &EventKind) -> bool {
                 BankOpened { bank name } SuspenseDeposited { reference } PaidOut { document }
                 SuspenseReturned { document } ReserveFunded { document }
                 BalanceReported { bank as_of balance } PaymentReferenced { bank reference }
-                PaymentDated { bank date account amount };
+                PaymentDated { bank date account amount }
+                InstructionConfirmed { bank date trade amount reference bank_date };
             holds(account) || is_bank(bank) =>
                 CoverSecured { date trade account bank repay_by } SecurityReleased { account bank }
                 SecurityTaken { account bank claim document }

@@ -42,6 +42,28 @@ pub(in crate::services) fn record(
     })
 }
 
+/// Returns the rebooked and added trades that an audience may see.
+pub(in crate::services) fn corrected(
+    audience: Audience,
+    all: &[registry_ledger::CorrectedTrade],
+) -> Vec<proto::CorrectedTrade> {
+    let shown = all.iter().filter_map(|it| {
+        let trade = match audience {
+            Audience::Registry => encode::trade(&it.trade),
+            Audience::Firm(firm) if [it.trade.buyer, it.trade.seller].contains(&firm) => {
+                terms_for(firm, &it.trade)
+            }
+            Audience::Firm(_) | Audience::Bank(_) => return None,
+        };
+        Some(proto::CorrectedTrade {
+            trade: Some(trade),
+            event: it.event,
+            is_reversed: it.is_reversed,
+        })
+    });
+    shown.collect()
+}
+
 /// Returns whether a step of a trade is hidden, given its log index and that of the trade's next
 /// step. The reserve pays only after a further attempt in the same log entry, so that attempt would
 /// tell a seller that its buyer had to borrow.

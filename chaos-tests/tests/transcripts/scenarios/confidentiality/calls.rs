@@ -193,6 +193,7 @@ impl<'a> Generator<'a> {
             ("version", _) => vec!["1", "3"],
             ("identity", _) => vec!["firm/1-a", "firm/2-a"],
             ("text", _) => vec!["Firm"],
+            ("instruction_number", _) => vec!["PAY-20261012-0", "PAY-20261013-0"],
             ("filing_reference", _) => vec!["filing-1"],
             ("verification_code", _) => vec!["3F0A-91C2-77DE-0B45"],
             ("until_date" | "maturity_date" | "return_date", _) => vec!["2026-12-30"],

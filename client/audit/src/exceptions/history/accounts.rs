@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::settlement::fee_fen;
-use crate::id_offset::IdOffset;
+use crate::controls::trade_reversals::is_correctable;
 use crate::journal::code::{Date, HolderKind, Instrument, RestrictionScope};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::posting::Posting;
 use crate::journal::terms::FreezeTarget;
+use crate::numbering::IdOffset;
 use crate::state::stored_books::kept;
 
 /// The receiving account, the instrument and the normalised document of an issuance.
@@ -31,14 +32,14 @@ pub(crate) struct Accounts {
     /// The turnover on which trading fees have not been charged yet, by account and finalized day.
     /// It is kept only while a trade of the day can be reversed.
     uncharged_turnover_fen: BTreeMap<u64, BTreeMap<Date, i128>>,
-    /// The latest settlement day, unless an account has objected to it. Only an objection allows a
-    /// reversal, and the time to object ends when the next day is opened.
-    day_without_objection: Option<Date>,
+    /// The last day for which each account has paid trading fees.
+    charged_through: BTreeMap<u64, Date>,
+    last_final_day: Option<Date>,
 }
 
 kept!(
     Accounts: provinces, kinds, freezes, restrictions, issuances, uncharged_fen,
-    uncharged_turnover_fen, day_without_objection
+    uncharged_turnover_fen, charged_through, last_final_day
 );
 
 impl Accounts {
@@ -72,18 +73,16 @@ impl Accounts {
                 !events.is_empty()
             }),
             E::DayOpened { date, .. } => {
-                let Some(previous) = self.day_without_objection.replace(date) else { return };
                 self.uncharged_turnover_fen.retain(|_, days| {
-                    days.remove(&previous);
+                    days.retain(|day, _| is_correctable(*day, date));
                     !days.is_empty()
                 });
             }
-            E::ObjectionRaised { date, .. } => {
-                self.day_without_objection.take_if(|day| *day == date);
-            }
+            E::DayFinal { date } => self.last_final_day = Some(date),
             E::TradingFeesAdjusted { account, fen } => self.add_fee(account, fen),
             E::TradingFeesCharged { account, fen, through } => {
                 self.add_fee(account, fen.saturating_neg());
+                self.charged_through.insert(account, through);
                 if let Some(days) = self.uncharged_turnover_fen.get_mut(&account) {
                     days.retain(|date, _| *date > through);
                 }
@@ -103,8 +102,14 @@ impl Accounts {
     /// Reduces an account's trading fee for a finalized day, after one of its trades was reversed.
     /// A fee that was already charged is not changed.
     pub(super) fn reverse_turnover(&mut self, account: u64, date: Date, fen: i64, fee_bp: i64) {
-        let days = self.uncharged_turnover_fen.get_mut(&account);
-        let Some(turnover_fen) = days.and_then(|days| days.get_mut(&date)) else { return };
+        if fee_bp == 0
+            || Some(date) > self.last_final_day
+            || Some(&date) <= self.charged_through.get(&account)
+        {
+            return;
+        }
+        let turnover_fen =
+            self.uncharged_turnover_fen.entry(account).or_default().entry(date).or_default();
         let before = fee_fen(*turnover_fen, fee_bp);
         *turnover_fen -= i128::from(fen);
         let change = fee_fen(*turnover_fen, fee_bp).saturating_sub(before);

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::id_offset::IdOffset;
 use crate::journal::event::{Event, EventKind as E};
+use crate::numbering::IdOffset;
 use crate::state::stored_books::kept;
 
 /// A row's line in the user's file, its credit code and its tonnes.

@@ -15,10 +15,10 @@ pub use calendar::Controls;
 use crate::compliance::entitlements::Entitlements;
 use crate::controls::ReversedTrade;
 use crate::finding::CheckResult;
-use crate::id_offset::IdOffset;
 use crate::journal::code::{TradeStatus, beijing_days};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::trade::TradeLine;
+use crate::numbering::IdOffset;
 use crate::state::stored_books::kept;
 
 /// The facts from earlier events that the report's rules need. Memory use does not grow with the
@@ -86,6 +86,15 @@ impl History {
                 let fee_bp = self.calendar.parameters.trading_fee_bp(*date);
                 for account in [trade.buyer, trade.seller] {
                     self.accounts.reverse_turnover(account, *date, trade.fen, fee_bp);
+                }
+            }
+            E::TradeCorrected { date, before, after, .. } => {
+                let fee_bp = self.calendar.parameters.trading_fee_bp(*date);
+                for (trade, sign) in [(before, 1), (after, -1)] {
+                    let Some(trade) = trade.as_ref().map(ReversedTrade::from) else { continue };
+                    for account in [trade.buyer, trade.seller] {
+                        self.accounts.reverse_turnover(account, *date, sign * trade.fen, fee_bp);
+                    }
                 }
             }
             _ => {}

@@ -80,6 +80,13 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
 
         // Reversals.
         E::TradeReversed { date, trade, .. } => vec![trading::reversal(event, *date, *trade)],
+        E::TradeCorrected { date, trade, .. } => {
+            vec![Exception::new(
+                Kind::Reversal,
+                event,
+                text!("trade {trade} of {date} was corrected"),
+            )]
+        }
         E::PendingRecallSet { instrument, tonnes, .. } => {
             let (kind, text) = match tonnes {
                 0 => (Kind::Override, "a pending recall was ended by an official order"),

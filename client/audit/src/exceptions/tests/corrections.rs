@@ -55,18 +55,14 @@ fn a_reversed_trade_leaves_no_uncharged_fee() {
 }
 
 #[test]
-fn a_days_turnover_is_kept_only_after_an_objection() {
-    let (mut plain, mut objected) = (traded(), traded());
-    let text = "wrong price".to_owned();
-    objected.add(OFFICER, E::ObjectionRaised { date: date(WEDNESDAY), account: 2, text });
-    let [without, with] = [&mut plain, &mut objected].map(|journal| {
-        journal.finalize().on(WEDNESDAY + 1).open_day();
-        journal.run(WEDNESDAY + 2, ReportState::default()).1.history.accounts.days_with_turnover()
-    });
-    assert_eq!((without, with), (0, 2));
+fn a_trade_is_reversed_after_the_next_day_has_opened() {
+    let mut journal = traded();
+    journal.finalize().on(WEDNESDAY + 1).open_day();
+    let state = journal.run(WEDNESDAY + 2, ReportState::default()).1;
+    assert_eq!(state.history.accounts.days_with_turnover(), 2);
     let closed = E::AccountClosed { account: 2, successor: None, document: "request".into() };
-    reverse(&mut objected).on(WEDNESDAY + 2).by_two(closed, vec![]);
-    assert_eq!(objected.listed(), ["closed_with_fees 480 fen"]);
+    reverse(&mut journal).on(WEDNESDAY + 2).by_two(closed, vec![]);
+    assert_eq!(journal.listed(), ["closed_with_fees 480 fen"]);
 }
 
 #[test]

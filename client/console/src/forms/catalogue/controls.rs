@@ -85,6 +85,10 @@ pub(super) const CORRECTIONS: &[Operation] = &[
     form("day reverse-trade", "TradeReversal", "Reverse a delivered trade")
         .inputs(&[DAY, TRADE, DOCUMENT])
         .effect("The buyer of trade {trade} of {date} returns the allowances, and the seller returns the money, once a second officer approves."),
+    form("day correct-trade", "TradeCorrection", "Rebook or add a trade of an earlier day")
+        .inputs(&[super::settlement::FINAL_DAY, super::settlement::SINGLE_TRADE, DOCUMENT])
+        .effect("The trade in the file is booked for {date}, in place of the trade with its number, once a second officer approves.")
+        .template("trades"),
     form("compliance correct-emissions", "EmissionsCorrection", "Correct recorded emissions")
         .inputs(&[
             ACCOUNT_FILTER, input("corrects", "Entry to correct").chosen(

@@ -58,6 +58,14 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("cash report", "ReportBalance", "Report a bank's balance")
         .inputs(&[ANY_BANK, input("date", "Date"), AMOUNT.named("balance", "Balance at the end of that day")])
         .except(&[OFFICER]).effect("The balance of {balance} on {date} is recorded for {bank}, and compared with the registry's books."),
+    form("cash confirm-instruction", "ConfirmInstruction", "Confirm a payment between banks")
+        .inputs(&[
+            input("instruction", "Number of the instruction").hint("Such as PAY-20211216-0."),
+            input("amount", "Amount in yuan").hint("Negative if your bank has paid."),
+            input("bank-reference", "The bank's reference"),
+            input("bank-date", "Date"),
+        ])
+        .effect("Instruction {instruction} is recorded as paid. No money is booked."),
     form("cash fee", "ChargeFee", "Charge a fee")
         .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT, DOCUMENT])
         .officers_order().effect("{account} pays a fee of {amount} at {bank}."),

@@ -29,6 +29,10 @@ const HELD_TRADES: Input = input("trades", "Trade numbers")
 pub(super) const TRADE: Input = input("trade", "Trade number");
 
 pub(super) const OPERATIONS: &[Operation] = &[
+    form("day run", "SettleDay", "Settle a day")
+        .inputs(&[input("date", "Trading day"), TRADES])
+        .effect("The trades below are all the trades of {date}. They are delivered against payment, and the day is finalized. Afterwards, only two registry officers can correct a trade.")
+        .template("trades"),
     form("day open", "OpenDay", "Open a settlement day")
         .inputs(&[input("date", "Trading day"), input("topup-window", "Time to top up held trades").hint("Two hours if you leave it empty, and at most 7 days.")])
         .effect("The exchange can then send the trades of {date}. An earlier trading day that was not opened can no longer be settled, and firms can no longer object to the last day's statements. Skipping a trading day or a top-up time of more than a day needs a second officer."),
@@ -56,7 +60,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .template("trades"),
     form("day submit", "SubmitTrades", "Upload a day's trades")
         .inputs(&[day_that_is(&["OPEN", "DISPUTED"]), TRADES, input("only-missing", "Send only the trades that the registry does not have")])
-        .effect("The trades below are sent for {date}. An accepted trade cannot be withdrawn, and no trade is accepted twice.")
+        .effect("The trades below are sent for {date}. No trade is accepted twice.")
         .template("trades"),
     form("day manifest", "SubmitManifest", "Declare that all trades are sent")
         .inputs(&[day_that_is(&["OPEN", "DISPUTED"]), TRADES, input("any-order", "The file lists the trades in another order")])
@@ -72,8 +76,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .showing(&[CLEARING]),
     form("day compare", "ListTrades", "Compare a file with a day's trades")
         .inputs(&[day_that_is(&["OPEN", "CLOSED", "CLEARED", "DISPUTED"]), TRADES]),
-    form("day amend", "AmendTrade", "Replace or void a disputed trade")
-        .inputs(&[day_that_is(&["DISPUTED"]), TRADE, input("replacement", "File with the corrected trade"), input("void", "Void the trade instead"), REASON])
+    form("day amend", "AmendTrade", "Replace or void a trade")
+        .inputs(&[day_that_is(&["OPEN", "CLOSED", "CLEARED", "DISPUTED", "CONFIRMED"]), TRADE, input("replacement", "File with the corrected trade"), input("void", "Void the trade instead"), REASON])
         .effect("Trade {trade} of {date} is replaced or voided. This cannot be undone.")
         .template("trades"),
     form("day deliver", "DeliverDay", "Deliver a day's trades")

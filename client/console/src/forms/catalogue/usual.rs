@@ -39,7 +39,7 @@ const USUAL: [(&str, &[&str]); 5] = [
             "person suspend",
         ],
     ),
-    (EXCHANGE, &["day submit", "day manifest", "day confirm"]),
+    (EXCHANGE, &["day run", "day amend"]),
 ];
 
 pub(crate) fn usual(role: &str) -> impl Iterator<Item = &'static Operation> {

@@ -7,8 +7,8 @@ use registry_bank_statements::plan::Item;
 use registry_bank_statements::statement::Entry;
 use registry_client::amount::format_fen;
 use registry_client::proto::{
-    BankEntry, DepositRequest, DepositToSuspenseRequest, FindAccountsRequest, ReportBalanceReply,
-    ReportBalanceRequest, Stamp,
+    BankEntry, ConfirmInstructionRequest, DepositRequest, DepositToSuspenseRequest,
+    FindAccountsRequest, ReportBalanceReply, ReportBalanceRequest, Stamp,
 };
 use registry_client::{BankClient, ClientError, RegistryClient};
 use registry_command_context::global::Global;
@@ -62,6 +62,26 @@ impl Booker {
         Ok(())
     }
 
+    /// Confirms the instruction that an entry has paid.
+    pub(super) async fn confirm(&mut self, item: &mut Item<'_>, number: String) -> Result<()> {
+        let request = ConfirmInstructionRequest {
+            request_id: String::new(),
+            bank_id: self.bank,
+            amount_yuan: format_fen(item.entry.fen),
+            bank_reference: item.reference().unwrap_or(&number).to_owned(),
+            bank_date: item.entry.date.to_string(),
+            instruction_number: number,
+        };
+        match self.bank_client.confirm_instruction(request).await {
+            Ok(reply) => self.stamp = reply.stamp,
+            Err(ClientError::Rejected(rejected)) if rejected.field == "bank_date" => {
+                item.outcome = Outcome::Review(ReviewReason::OutsidePeriod);
+            }
+            Err(error) => return Err(Error::new(error).context(item.entry.position.place())),
+        }
+        Ok(())
+    }
+
     async fn book_once(
         &mut self,
         item: &mut Item<'_>,
@@ -73,9 +93,8 @@ impl Booker {
                 Err(error) if error.is_rejected_with("PAYMENT_BOOKED") => error,
                 result => return Ok(result?),
             };
-            // Either somebody else has booked the payment since the history was read, or a payment
-            // before the events that were read has the same reference.
-            history.journal.read_all().await?;
+            // Somebody else has booked the payment since the history was read.
+            history.journal.catch_up().await?;
             let refused_reference = item.dated_reference.clone();
             if history.mark_if_booked(item, is_continuous) {
                 return Ok(());

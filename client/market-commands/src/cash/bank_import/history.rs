@@ -11,7 +11,7 @@ use registry_bank_statements::plan::Item;
 use registry_bank_statements::statement::{Entry, REFERENCE_LIMIT_BYTES};
 use registry_client::ReadClient;
 use registry_client::amount::{parse_fen, parse_signed_fen};
-use registry_client::proto::{Consistency, GetReconciliationRequest, Stamp};
+use registry_client::proto::{Consistency, GetReconciliationRequest, InterbankInstruction, Stamp};
 use time::{Date, Duration};
 
 use super::journal::{Booking, Journal, day, parse_date};
@@ -22,8 +22,10 @@ const BANK_DATE_AGE_LIMIT: Duration = Duration::days(366);
 /// The part of a bank's history that concerns one import.
 pub(super) struct History {
     pub(super) journal: Journal,
+    pub(super) settlement_account: Option<String>,
     /// The number and amount of each open withdrawal.
     open_withdrawals: Vec<(u64, i64)>,
+    pub(super) open_instructions: Vec<InterbankInstruction>,
     pub(super) reported: Option<DatedBalance>,
     /// The bank's last reported balance minus the registry's books for that date.
     pub(super) difference_fen: Option<i64>,
@@ -56,9 +58,24 @@ impl History {
             open_withdrawals.push((open.withdrawal_id, parse_fen(&open.amount_yuan)?));
         }
 
+        let agreed = reported.filter(|_| difference_fen == Some(0)).map(|report| report.date);
+        let mut journal = Journal::read(reads, bank, items, agreed).await?;
+        let registered = reply.banks.iter().find(|it| !it.settlement_account.is_empty());
+        // Payments before version 17 of the rules have registered no account.
+        if needs_account && registered.is_none() {
+            journal.read_all().await?;
+        }
         Ok(Self {
-            journal: Journal::read(reads, bank, items, needs_account).await?,
+            settlement_account: registered
+                .map(|it| it.settlement_account.clone())
+                .or(journal.bank_account.take()),
+            journal,
             open_withdrawals,
+            open_instructions: reply
+                .banks
+                .iter()
+                .flat_map(|it| it.open_instructions.clone())
+                .collect(),
             reported,
             difference_fen,
             last_day_before_report,
@@ -130,6 +147,8 @@ impl History {
             item.outcome = Outcome::Review(ReviewReason::BookedDifferently { event });
         } else if self.may_be_of_another_day(booking, entry.date) {
             item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event });
+        } else if booking.instruction.is_some() {
+            (item.outcome, item.account) = (Outcome::Settlement, None);
         } else {
             (item.outcome, item.account) = (Outcome::AlreadyBooked, booking.account);
         }
@@ -154,8 +173,12 @@ impl History {
     /// Finds a payout or an open withdrawal with the same amount as the debit. Each of them is
     /// matched with at most one debit of the import.
     fn explain_debit(&mut self, fen: i64, date: Date) -> Outcome {
-        if self.journal.take_payout(-fen, date) {
-            return Outcome::PaidOut;
+        if let Some(payout) = self.journal.take_payout(-fen, date) {
+            return if payout.instruction.is_some() {
+                Outcome::Settlement
+            } else {
+                Outcome::PaidOut
+            };
         }
         Outcome::Review(match self.open_withdrawals.iter().position(|(_, open)| *open == fen) {
             Some(index) => {

@@ -1,8 +1,9 @@
 //! Reads a bank's bookings, payouts and balance reports from the journal. Only the payments that
 //! share a reference or an amount with an imported entry are stored.
 //!
-//! No booking of an entry is older than the entry, so an import reads only recent events. It reads
-//! the earlier events only if it needs something that the recent events lack.
+//! No booking of an entry is older than the entry, so an import reads only the events of its own
+//! period. The ledger says which references were booked earlier. An import of new credits needs no
+//! events at all.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::RangeInclusive;
@@ -10,11 +11,12 @@ use std::ops::RangeInclusive;
 use anyhow::Result;
 use registry_bank_statements::continuity::DatedBalance;
 use registry_bank_statements::plan::Item;
+use registry_bank_statements::statement::Entry;
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{
-    CashPot, Consistency, Event, EventFilter, ListEventsRequest, event_filter,
+    CashPot, Consistency, Event, EventFilter, FindPaymentsRequest, ListEventsRequest, event_filter,
 };
 use registry_client::sample::BEIJING;
 use registry_client::{ClientError, ReadClient};
@@ -25,9 +27,8 @@ use time::{Date, Duration, OffsetDateTime};
 /// longest public holiday.
 const CONFIRMATION_DELAY: Duration = Duration::days(7);
 
-/// How long before its oldest entry an import starts to read. The events then include the previous
-/// use of a reference if a bank restarts its references every year.
-const LOOK_BACK: Duration = Duration::days(400);
+/// The node's limit for one search.
+const REFERENCES_PER_CALL: usize = 1_000;
 
 /// A payment into or out of the market that the registry has booked.
 #[derive(Debug)]
@@ -42,9 +43,24 @@ pub(super) struct Booking {
     /// The date in the bank's own books, if the booking or its reference stated it.
     pub(super) bank_date: Option<Date>,
     pub(super) is_reversed: bool,
+    /// The settlement day and the held trade, if this is a confirmed payment between banks.
+    pub(super) instruction: Option<(String, u64)>,
 }
 
 impl Booking {
+    fn new(event: u64, date: Date, fen: i64) -> Self {
+        Self {
+            event,
+            date,
+            fen,
+            account: None,
+            reference: None,
+            bank_date: None,
+            is_reversed: false,
+            instruction: None,
+        }
+    }
+
     /// Returns the latest date that the payment can have in the bank's books.
     pub(super) fn latest_date(&self) -> Date {
         self.bank_date.unwrap_or(self.date)
@@ -68,6 +84,7 @@ pub(super) struct Journal {
     /// The events up to this number were skipped.
     skipped: u64,
     last_event: u64,
+    pub(super) events_read: u64,
     /// The stored bookings, keyed by event number.
     bookings: BTreeMap<u64, Booking>,
     /// The events that booked each imported reference, oldest first.
@@ -83,35 +100,51 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    /// Reads the events that concern `items`. `needs_account` says whether the import will compare
-    /// `bank_account` with the account of its statements.
+    /// Reads the events that concern `items`. `agreed` is the last date on which the bank's balance
+    /// agreed with the books.
     pub(super) async fn read(
         reads: ReadClient,
         bank: u32,
         items: &[Item<'_>],
-        needs_account: bool,
+        agreed: Option<Date>,
     ) -> Result<Self> {
         let entries = || items.iter().map(|item| item.entry);
-        // A wrong clock costs only time, because missing events are read afterwards.
-        let today = OffsetDateTime::now_utc().date();
-        let oldest = entries().map(|entry| entry.date).min().unwrap_or(today);
-        let from = oldest.saturating_sub(LOOK_BACK);
+        let references: Vec<String> = entries()
+            .flat_map(|of| of.reference.iter().chain(&of.related_reference))
+            .cloned()
+            .collect();
+        let wanted =
+            references.iter().cloned().chain(entries().flat_map(nearby_dated_references)).collect();
+        let (booked, last_reversed_event) = find_bookings(&reads, bank, wanted).await?;
+        let oldest = entries().map(|entry| entry.date).min().unwrap_or(Date::MAX);
+        // A reference that is used again is judged by the bookings since the books last agreed.
+        let is_reused = booked.iter().any(|booking| booking.date < oldest);
+        let from = agreed.filter(|_| is_reused).map_or(oldest, |agreed| agreed.min(oldest));
         let skipped = last_old_event(|after| is_next_before(&reads, bank, after, from)).await?;
-        let references = entries().flat_map(|of| of.reference.iter().chain(&of.related_reference));
         let mut journal = Self {
             reads,
             bank,
             skipped,
             last_event: skipped,
+            events_read: 0,
             bookings: BTreeMap::new(),
-            by_reference: references.map(|reference| (reference.clone(), Vec::new())).collect(),
+            by_reference: references
+                .iter()
+                .map(|reference| (unpadded(reference).to_owned(), Vec::new()))
+                .collect(),
             by_amount: entries().map(|entry| (entry.fen, Vec::new())).collect(),
             reports: Vec::new(),
             has_bank_dates: false,
             bank_account: None,
         };
+        if booked.is_empty() && last_reversed_event <= skipped && entries().all(|it| it.fen > 0) {
+            return Ok(journal);
+        }
+        booked.into_iter().filter(|it| it.event <= skipped).for_each(|it| journal.store(Some(it)));
         journal.catch_up().await?;
-        if !journal.has_bank_dates || (needs_account && journal.bank_account.is_none()) {
+        // Only the earlier events can say whether this bank usually dates its bookings.
+        let is_late = |it: &Booking| it.fen > 0 && it.bank_date.is_none() && it.date > oldest;
+        if !journal.has_bank_dates && journal.bookings.values().any(is_late) {
             journal.read_all().await?;
         }
         Ok(journal)
@@ -129,7 +162,7 @@ impl Journal {
     }
 
     /// Reads the bank's events since the previous call.
-    async fn catch_up(&mut self) -> Result<()> {
+    pub(super) async fn catch_up(&mut self) -> Result<()> {
         let filter = Some(about(self.bank));
         let mut events = self.reads.all_events(self.last_event, filter, Consistency::Linearizable);
         // A reference and a date follow their booking as separate events. They can also follow an
@@ -137,6 +170,7 @@ impl Journal {
         let mut current: Option<Booking> = None;
         while let Some(event) = events.next().await? {
             self.last_event = event.event;
+            self.events_read += 1;
             match (&event.what, &mut current) {
                 (Some(What::PaymentReferenced(payment)), Some(booking)) => {
                     booking.reference = Some(payment.bank_reference.clone());
@@ -169,6 +203,23 @@ impl Journal {
                 let fen = parse_signed_fen(&report.balance_yuan)?;
                 self.reports.push((event.event, DatedBalance { date, fen }));
             }
+            Some(What::InstructionConfirmed(paid)) => {
+                let instruction = Some((paid.date.clone(), paid.trade_number));
+                // A confirmation replaces the earlier confirmation of its instruction.
+                for events in self.by_reference.values_mut().chain(self.by_amount.values_mut()) {
+                    events.retain(|event| self.bookings[event].instruction != instruction);
+                }
+                return Ok(Some(Booking {
+                    event: event.event,
+                    date: day(event.ledger_time_ms)?,
+                    fen: parse_signed_fen(&paid.amount_yuan)?,
+                    account: None,
+                    reference: Some(paid.bank_reference.clone()),
+                    bank_date: Some(parse_date(&paid.bank_date)?),
+                    is_reversed: false,
+                    instruction,
+                }));
+            }
             _ => return booking(event, self.bank),
         }
         Ok(None)
@@ -177,7 +228,7 @@ impl Journal {
     fn store(&mut self, booking: Option<Booking>) {
         let Some(mut booking) = booking else { return };
         // A return from suspense carries the reference of the credit that it returns.
-        let mut reference = booking.reference.as_deref().filter(|_| booking.fen > 0);
+        let mut reference = booking.reference.as_deref().filter(|_| booking.fen > 0).map(unpadded);
         let unknown = reference.filter(|whole| !self.by_reference.contains_key(*whole));
         if let Some((undated, date)) = unknown.and_then(|whole| whole.rsplit_once('@'))
             && let Ok(date) = parse_date(date)
@@ -198,7 +249,7 @@ impl Journal {
 
     /// Returns the bookings under a reference, with or without an appended date, oldest first.
     pub(super) fn with_reference(&self, reference: Option<&str>) -> Vec<&Booking> {
-        let events = reference.and_then(|reference| self.by_reference.get(reference));
+        let events = reference.and_then(|reference| self.by_reference.get(unpadded(reference)));
         events.into_iter().flatten().map(|event| &self.bookings[event]).collect()
     }
 
@@ -208,13 +259,54 @@ impl Journal {
         events.map(|event| &self.bookings[event]).filter(|booking| !booking.is_reversed)
     }
 
-    /// Returns whether a payout explains a debit. Each payout explains only one debit.
-    pub(super) fn take_payout(&mut self, fen: i64, date: Date) -> bool {
-        let Some(events) = self.by_amount.get_mut(&fen) else { return false };
+    /// Returns the payout that explains a debit. Each payout explains only one debit.
+    pub(super) fn take_payout(&mut self, fen: i64, date: Date) -> Option<&Booking> {
+        let events = self.by_amount.get_mut(&fen)?;
         let fits = |payout: &Booking| !payout.is_reversed && payout.payout_days().contains(&date);
-        let index = events.iter().position(|event| fits(&self.bookings[event]));
-        index.map(|index| events.remove(index)).is_some()
+        let index = events.iter().position(|event| fits(&self.bookings[event]))?;
+        self.bookings.get(&events.remove(index))
     }
+}
+
+/// Returns the references under which a clerk may have booked an entry, also with a slightly wrong date.
+fn nearby_dated_references(entry: &Entry) -> Vec<String> {
+    let dated = |days| {
+        Some(format!(
+            "{}@{}",
+            entry.reference.as_ref()?,
+            entry.date.checked_add(Duration::days(days))?
+        ))
+    };
+    (-3..=3).filter_map(dated).collect()
+}
+
+/// Returns the bookings under these references, oldest first, and the last reversed event. The
+/// amounts are unknown, and equal no entry's amount.
+async fn find_bookings(
+    reads: &ReadClient,
+    bank_id: u32,
+    references: Vec<String>,
+) -> Result<(Vec<Booking>, u64)> {
+    let (mut bookings, mut last_reversed_event) = (BTreeMap::new(), 0);
+    for chunk in references.chunks(REFERENCES_PER_CALL) {
+        let request =
+            FindPaymentsRequest { bank_id, bank_references: chunk.to_vec(), ..Default::default() };
+        let reply = reads.find_payments(request).await?;
+        last_reversed_event = reply.last_reversed_event;
+        for payment in reply.payments {
+            let booking = Booking::new(payment.event, day(payment.booked_at_ms)?, i64::MAX);
+            bookings.insert(
+                payment.event,
+                Booking { reference: Some(payment.bank_reference), ..booking },
+            );
+        }
+    }
+    Ok((bookings.into_values().collect(), last_reversed_event))
+}
+
+/// Returns a reference without the leading zeros that people and spreadsheets drop.
+fn unpadded(reference: &str) -> &str {
+    reference.trim_start_matches('0')
 }
 
 fn about(bank: u32) -> EventFilter {
@@ -261,9 +353,7 @@ fn booking(event: &Event, bank: u32) -> Result<Option<Booking>> {
         Some(Line::Cash(cash)) => Some(cash.account_id),
         _ => None,
     });
-    let (date, event) = (day(event.ledger_time_ms)?, event.event);
-    let booking =
-        Booking { event, date, fen, account, reference: None, bank_date: None, is_reversed: false };
+    let booking = Booking { account, ..Booking::new(event.event, day(event.ledger_time_ms)?, fen) };
     Ok((fen != 0).then_some(booking))
 }
 

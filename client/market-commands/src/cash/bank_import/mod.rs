@@ -23,16 +23,17 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use registry_bank_statements::statement::Statement;
+use registry_bank_statements::outcome::{Outcome, ReviewReason};
+use registry_bank_statements::statement::{Statement, accounts_agree};
 use registry_command_context::global::Global;
 use registry_command_context::notes::REPORTER;
 use registry_command_context::own;
-use registry_presentation::output::Page;
+use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 
 use self::booking::Booker;
 use self::history::History;
-use self::settlement::{Evidence, Instructions};
+use self::settlement::{Instructions, is_new};
 
 #[derive(Debug, Args)]
 pub struct Import {
@@ -78,21 +79,28 @@ impl Import {
 
         let bank = own::bank(self.bank, global)?;
         statements.iter().try_for_each(|statement| statement.check_issuer(bank))?;
-        let names_account = statements.iter().any(|it| it.bank_account.is_some());
+        let names_account = statements.iter().any(|it| it.shown_account().is_some());
         let mut history = History::read(global.reads()?, bank, &items, names_account).await?;
         let gap =
             registry_bank_statements::continuity::gap_after_report(&statements, history.reported);
         self.tolerate(gap, &mut notes)?;
-        let bank_account =
-            self.bank_account(&statements, history.journal.bank_account.as_deref())?;
+        let bank_account = self.bank_account(&statements, history.settlement_account.as_deref())?;
         let is_continuous = |of: &Statement| of.balances.is_some() && !self.accept_gap;
         let is_continuous: Vec<bool> = statements.iter().map(is_continuous).collect();
+        let mut instructions = Instructions::read(&global.reads()?, bank, &items, &history).await?;
+        // A payout of the same amount must not take a debit that names its instruction.
+        instructions.identify(&mut items, |outcome| *outcome == Outcome::Debit);
         history.apply(&mut items, &is_continuous);
-        let evidence =
-            Evidence { history: &history, statements: &statements, accepts_gaps: self.accept_gap };
-        Instructions::read(&global.reads()?, bank, &items).await?.apply(&mut items, &evidence);
+        instructions.identify(&mut items, |outcome| {
+            is_new(outcome)
+                || matches!(outcome, Outcome::Review(ReviewReason::PeriodReconciled { .. }))
+        });
+        instructions.hold_similar(&mut items, history.agreed(), &is_continuous);
 
         let mut booker = Booker::new(global, bank, bank_account)?;
+        for (index, number) in instructions.paid {
+            booker.confirm(&mut items[index], number).await?;
+        }
         booker.book(&mut items, &mut history, &is_continuous).await?;
         let is_the_bank = global.holder()?.is_some_and(|holder| holder.role == "bank");
         let balance = match registry_bank_statements::continuity::closing_to_report(
@@ -103,18 +111,24 @@ impl Import {
             _ => None,
         };
         let page = report::imported(bank, &statements, &items, balance.as_ref(), &notes);
+        let page =
+            page.one(Record::default().with_detail("events_read", history.journal.events_read));
         Ok(page.stamp(registry_presentation::views::stamp(booker.stamp.or(history.stamp))))
     }
 
     /// Returns the account that the statements are for, or an empty text if they do not state it.
     /// Fails if the bank's earlier payments were for another account.
     fn bank_account(&self, statements: &[Statement], known: Option<&str>) -> Result<String> {
-        let stated =
-            statements.iter().find_map(|of| Some((of.bank_account.as_ref()?, &of.position)));
+        let stated = statements.iter().find_map(|of| Some((of.shown_account()?, &of.position)));
         let Some((account, position)) = stated else { return Ok(String::new()) };
         // Banks group the digits of an account number in different ways.
-        let account = account.replace(|letter: char| !letter.is_alphanumeric(), "");
-        match known.filter(|known| *known != account && !self.new_account) {
+        let account =
+            account.replace(|letter: char| !letter.is_alphanumeric() && letter != '*', "");
+        match known.filter(|known| !accounts_agree(known, &account) && !self.new_account) {
+            // A number with hidden digits must not replace the whole number.
+            None if account.contains('*') && known.is_some() && !self.new_account => {
+                Ok(known.unwrap_or_default().to_owned())
+            }
             None => Ok(account),
             Some(known) => Err(position.refuse(
                 say!(

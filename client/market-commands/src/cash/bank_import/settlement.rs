@@ -1,17 +1,19 @@
-//! Recognises the payments with which the banks settle a day's trades between each other.
+//! Recognises the payments between banks by their instructions' numbers.
 //!
 //! The registry moves that money between the banks when it delivers the trades. Booking it again as
-//! a deposit would create money.
+//! a deposit would create money, so an entry that only resembles such a payment waits for a person.
 
-use std::collections::HashMap;
+use std::collections::BTreeSet;
 
 use anyhow::Result;
 use registry_bank_statements::outcome::{Outcome, ReviewReason};
 use registry_bank_statements::plan::Item;
-use registry_bank_statements::statement::Statement;
 use registry_client::ReadClient;
 use registry_client::amount::parse_signed_fen;
-use registry_client::proto::{DayState, GetPaymentInstructionsRequest, ListDaysRequest};
+use registry_client::proto::{
+    DayState, GetPaymentInstructionsRequest, InterbankInstruction, ListDaysRequest,
+};
+use time::macros::format_description;
 use time::{Date, Duration};
 
 use super::history::History;
@@ -20,180 +22,172 @@ use super::journal::parse_date;
 /// Maximum delay between a settlement day and the banks' payment. It covers the longest public
 /// holiday, and a delivery that ends some days late.
 const PAYMENT_DELAY: Duration = Duration::days(14);
-/// Words with which a bank marks a settlement payment. 结算 alone also names ordinary transfers.
+/// Words that make an entry doubtful. 结算 alone also names ordinary transfers.
 const SETTLEMENT_WORDS: [&str; 5] = ["SETTLEMENT", "清算", "交收", "结算款", "交易结算"];
 
-/// A bank's payment instructions for one delivered day.
-struct InstructedDay {
+/// A payment between banks that no entry of the import explains yet.
+struct Unmatched {
+    /// Empty for a day that was delivered before instructions had numbers.
+    number: String,
     date: Date,
-    /// The net amount that the bank receives from the other banks. Negative if it pays.
-    interbank_fen: i64,
-    /// The net amount that each account receives, for the amounts that occur in the import.
-    received_fen: HashMap<u64, i64>,
-    /// Whether an entry of this import has been matched with the interbank amount.
-    is_matched: bool,
-    /// The sum of the import's new credits that name no account and may be parts of the payment.
-    anonymous_fen: i64,
+    /// Negative if the bank pays.
+    fen: i64,
+    /// The payment's date, if the bank has confirmed it.
+    paid: Option<Date>,
 }
 
-/// The facts that show whether a day's payment can have appeared in an earlier import. A match writes
-/// nothing, so the registry has no record of it.
-pub(super) struct Evidence<'a> {
-    pub(super) history: &'a History,
-    /// The imported statements, sorted by period.
-    pub(super) statements: &'a [Statement],
-    pub(super) accepts_gaps: bool,
+pub(super) struct Instructions {
+    unmatched: Vec<Unmatched>,
+    /// The day, account and amount of each net receipt that equals a credit of the import.
+    receipts: Vec<(Date, u64, i64)>,
+    /// The index of each entry that pays an instruction, with the instruction's number.
+    pub(super) paid: Vec<(usize, String)>,
 }
 
-/// The instructions of the days whose payments can appear in an import.
-pub(super) struct Instructions(Vec<InstructedDay>);
+impl Unmatched {
+    fn of(instruction: &InterbankInstruction) -> Option<Self> {
+        let (number, date) = number_in(&instruction.instruction_number)?;
+        let fen = parse_signed_fen(&instruction.amount_yuan).ok()?;
+        Some(Self { number, date, fen, paid: parse_date(&instruction.bank_date).ok() })
+    }
+}
 
 impl Instructions {
-    pub(super) async fn read(reads: &ReadClient, bank_id: u32, items: &[Item<'_>]) -> Result<Self> {
-        let dates = || items.iter().filter(|item| is_open(item)).map(|item| item.entry.date);
-        let Some((first, last)) = dates().min().zip(dates().max()) else {
-            return Ok(Self(Vec::new()));
-        };
-        let mut amounts = Vec::from_iter(items.iter().map(|item| item.entry.fen));
-        amounts.sort_unstable();
-        let mut days = Vec::new();
-        for date in delivered_days(reads, first.saturating_sub(PAYMENT_DELAY), last).await? {
-            let request = GetPaymentInstructionsRequest {
-                date: date.to_string(),
-                bank_id,
-                ..Default::default()
-            };
-            let instructions = match reads.payment_instructions(request).await {
-                // The day was suspended before its delivery.
-                Err(error) if error.is_rejected_with("DAY_STATE") => continue,
-                other => other?,
-            };
-            let mut received_fen = HashMap::new();
-            for line in instructions.lines {
-                let fen = parse_signed_fen(&line.net_yuan)?;
-                if amounts.binary_search(&fen).is_ok() {
-                    received_fen.insert(line.account_id, fen);
+    pub(super) async fn read(
+        reads: &ReadClient,
+        bank_id: u32,
+        items: &[Item<'_>],
+        history: &History,
+    ) -> Result<Self> {
+        let mut unmatched: Vec<_> =
+            history.open_instructions.iter().filter_map(Unmatched::of).collect();
+        let mut receipts = Vec::new();
+        let credits = || items.iter().filter(|it| it.outcome.is_booking()).map(|it| it.entry);
+        let dates: BTreeSet<_> = credits().map(|entry| entry.date).collect();
+        let amounts: BTreeSet<_> = credits().map(|entry| entry.fen).collect();
+        if let Some((first, last)) = dates.first().zip(dates.last()) {
+            for date in delivered_days(reads, first.saturating_sub(PAYMENT_DELAY), *last).await? {
+                let request = GetPaymentInstructionsRequest {
+                    date: date.to_string(),
+                    bank_id,
+                    ..Default::default()
+                };
+                let day = match reads.payment_instructions(request).await {
+                    // The day was suspended before its delivery.
+                    Err(error) if error.is_rejected_with("DAY_STATE") => continue,
+                    other => other?,
+                };
+                for line in &day.lines {
+                    let fen = parse_signed_fen(&line.net_yuan)?;
+                    receipts.extend(amounts.contains(&fen).then_some((date, line.account_id, fen)));
+                }
+                // A confirmation by hand may have a wrong reference, or stand for several entries.
+                let numbered = day.totals.instructions.iter().filter_map(Unmatched::of);
+                unmatched.extend(
+                    numbered.filter(|it| {
+                        it.fen > 0 && it.paid.is_some_and(|paid| dates.contains(&paid))
+                    }),
+                );
+                if day.totals.instructions.is_empty() {
+                    let fen = parse_signed_fen(&day.totals.interbank_yuan)?;
+                    unmatched.push(Unmatched { number: String::new(), date, fen, paid: None });
                 }
             }
-            let interbank_fen = parse_signed_fen(&instructions.totals.interbank_yuan)?;
-            let mut day = InstructedDay {
-                date,
-                interbank_fen,
-                received_fen,
-                is_matched: false,
-                anonymous_fen: 0,
-            };
-            let anonymous = items.iter().filter(|item| day.is_anonymous_credit(item));
-            day.anonymous_fen = anonymous.map(|item| item.entry.fen).sum();
-            days.push(day);
         }
-        Ok(Self(days))
+        Ok(Self { unmatched, receipts, paid: Vec::new() })
     }
 
-    /// Marks the entries that are settlement payments, and holds for review those that may be.
-    pub(super) fn apply(&mut self, items: &mut [Item<'_>], evidence: &Evidence<'_>) {
-        let agreed = evidence.history.agreed();
-        for item in items.iter_mut().filter(|item| is_open(item)) {
-            let is_plain = item.entry.fen < 0 || is_marked(item);
-            let is_its = |day: &InstructedDay| {
-                day.is_awaited_by(item, agreed)
-                    && day.interbank_fen == item.entry.fen
-                    && self.is_unpaid_elsewhere(day, evidence)
+    /// Marks each unexplained entry that has an open instruction's number and amount.
+    pub(super) fn identify(
+        &mut self,
+        items: &mut [Item<'_>],
+        is_unexplained: fn(&Outcome) -> bool,
+    ) {
+        for (index, item) in
+            items.iter_mut().enumerate().filter(|(_, it)| is_unexplained(&it.outcome))
+        {
+            let Some((number, _)) = number_in(&item.entry.texts.join(" ")) else { continue };
+            let is_it = |it: &Unmatched| {
+                it.number == number && it.fen == item.entry.fen && it.paid.is_none()
             };
-            if let Some(index) = self.0.iter().position(is_its).filter(|_| is_plain) {
-                self.0[index].is_matched = true;
-                (item.outcome, item.account, item.dated_reference) =
-                    (Outcome::Settlement, None, None);
-            }
-        }
-        for item in items.iter_mut().filter(|item| item.outcome.is_booking()) {
-            // A clerk who is shown a day with another amount may take the credit for new money.
-            let candidates = self.0.iter().filter(|day| day.may_explain(item, evidence));
-            if let Some(day) = candidates.min_by_key(|day| !day.has_amount_of(item)) {
-                item.outcome = Outcome::Review(ReviewReason::PossiblySettlement { day: day.date });
+            if let Some(place) = self.unmatched.iter().position(is_it) {
+                self.unmatched.remove(place);
+                self.paid.push((index, number));
+                (item.outcome, item.account) = (Outcome::Settlement, None);
             }
         }
     }
 
-    /// Returns whether the balances show that no entry before the imported statements paid this day.
-    fn is_unpaid_elsewhere(&self, day: &InstructedDay, evidence: &Evidence<'_>) -> bool {
-        let Evidence { history, statements, accepts_gaps } = *evidence;
-        let periods = || statements.iter().filter_map(|statement| statement.balances);
-        let Some(first) = periods().next() else { return false };
-        let mut reports = history.journal.reports.iter().map(|(_, report)| *report);
-        let opening = reports.rfind(|of| of.date <= first.from && of.fen == first.opening_fen);
-        let begins_in_time = opening.map_or(first.from <= day.date, |of| of.date < day.date);
-        if begins_in_time && (!accepts_gaps || statements.len() == 1) {
-            return true;
-        }
-        let Some((last, difference)) = history.reported.zip(history.difference_fen) else {
-            return false;
+    /// Holds for review the entries that may be a payment between banks, or a part of one. `agreed`
+    /// is the last date on which the bank's balance agreed with the books. `is_complete` says for
+    /// each statement whether its balances show that no entry is missing.
+    pub(super) fn hold_similar(
+        &mut self,
+        items: &mut [Item<'_>],
+        agreed: Option<Date>,
+        is_complete: &[bool],
+    ) {
+        let is_confirmed_by = |it: &Unmatched, item: &Item<'_>| {
+            item.outcome == Outcome::Settlement
+                && (it.paid, it.fen) == (Some(item.entry.date), item.entry.fen)
         };
-        // A bank that pays late differs from the books by the amounts of the unpaid days.
-        let later = self.0.iter().filter(|other| day.date < other.date && other.date <= last.date);
-        let later_fen: i64 = later.map(|other| other.interbank_fen).sum();
-        if opening == Some(last) {
-            return difference + later_fen + day.interbank_fen == 0;
+        self.unmatched.retain(|it| !items.iter().any(|item| is_confirmed_by(it, item)));
+        let is_anonymous = |item: &Item<'_>| item.outcome.is_booking() && item.payee.is_empty();
+        let anonymous_fen: i64 =
+            items.iter().filter(|it| is_anonymous(it)).map(|it| it.entry.fen).sum();
+        for item in items.iter_mut().filter(|item| is_new(&item.outcome)) {
+            let (entry, text) = (item.entry, item.entry.texts.join(" ").to_uppercase());
+            let earlier = || {
+                self.unmatched
+                    .iter()
+                    .filter(|it| (it.date..=it.paid.unwrap_or(Date::MAX)).contains(&entry.date))
+            };
+            let is_awaited = |it: &&Unmatched| {
+                entry.date - it.date <= PAYMENT_DELAY
+                    && agreed.is_none_or(|agreed| !(it.date..entry.date).contains(&agreed))
+            };
+            let is_marked =
+                entry.fen > 0 && SETTLEMENT_WORDS.iter().any(|word| text.contains(word));
+            // Only a complete statement shows that the payment has not arrived in another entry.
+            let may_be_part = |it: &&Unmatched| {
+                let is_missing = is_complete[item.statement] || anonymous_fen >= it.fen;
+                let is_receipt = self.receipts.iter().any(|&(date, account, fen)| {
+                    (date, fen) == (it.date, entry.fen)
+                        && item.account.is_none_or(|named| named == account)
+                });
+                it.fen > 0 && (is_marked || is_receipt || (is_anonymous(item) && is_missing))
+            };
+            let equal = earlier()
+                .find(|it| it.fen == entry.fen && (!it.number.is_empty() || is_awaited(it)));
+            let similar = equal.or_else(|| earlier().filter(is_awaited).find(may_be_part));
+            if let Some(day) = number_in(&text).map(|(_, date)| date).or(similar.map(|it| it.date))
+            {
+                item.outcome = Outcome::Review(ReviewReason::PossiblySettlement { day });
+            }
         }
-        let is_repeated = periods()
-            .all(|of| of.to < last.date || (of.to, of.closing_fen) == (last.date, last.fen));
-        is_repeated && (difference == 0 || difference + later_fen == 0)
     }
 }
 
-impl InstructedDay {
-    fn precedes(&self, item: &Item<'_>) -> bool {
-        (Duration::ZERO..=PAYMENT_DELAY).contains(&(item.entry.date - self.date))
-    }
-
-    fn is_anonymous_credit(&self, item: &Item<'_>) -> bool {
-        item.outcome.is_booking() && item.payee.is_empty() && self.precedes(item)
-    }
-
-    /// Returns whether the day's payment is still expected on an entry's date. It is not if the
-    /// bank's balance has agreed with the books between the day and the entry.
-    fn is_awaited_by(&self, item: &Item<'_>, agreed: Option<Date>) -> bool {
-        let is_paid = agreed.is_some_and(|agreed| (self.date..item.entry.date).contains(&agreed));
-        self.precedes(item) && !self.is_matched && !is_paid
-    }
-
-    /// Returns whether a credit equals the bank's net amount, or the net amount of its account.
-    fn has_amount_of(&self, item: &Item<'_>) -> bool {
-        let fen = item.entry.fen;
-        let is_an_accounts = match item.account {
-            Some(account) => self.received_fen.get(&account) == Some(&fen),
-            None => self.received_fen.values().any(|received| *received == fen),
-        };
-        is_an_accounts || self.interbank_fen == fen
-    }
-
-    /// Returns whether a credit resembles this day's payment, or a part of it.
-    fn may_explain(&self, item: &Item<'_>, evidence: &Evidence<'_>) -> bool {
-        // Only a complete statement shows that the payment has not arrived in another entry.
-        let has_balances = evidence.statements[item.statement].balances.is_some();
-        let is_complete = has_balances && !evidence.accepts_gaps;
-        let is_anonymous = self.is_anonymous_credit(item)
-            && (is_complete || self.anonymous_fen >= self.interbank_fen);
-        let may_be_part = (is_marked(item) || is_anonymous) && self.interbank_fen > 0;
-        (self.has_amount_of(item) && self.precedes(item))
-            || (may_be_part && self.is_awaited_by(item, evidence.history.agreed()))
-    }
+/// Returns whether no booking or payout explains an entry.
+pub(super) fn is_new(outcome: &Outcome) -> bool {
+    outcome.is_booking() || *outcome == Outcome::Review(ReviewReason::UnexplainedDebit)
 }
 
-/// Returns whether no booking or payout explains the entry. In a repeated import, a settlement
-/// payment lies in a reconciled period, and an earlier day's deposit can have the same reference.
-fn is_open(item: &Item<'_>) -> bool {
-    use ReviewReason::{BookedDifferently, PeriodReconciled, UnexplainedDebit};
-    item.outcome.is_booking()
-        || matches!(
-            item.outcome,
-            Outcome::Review(UnexplainedDebit | PeriodReconciled { .. } | BookedDifferently { .. })
-        )
-}
-
-fn is_marked(item: &Item<'_>) -> bool {
-    let text = item.entry.texts.join(" ").to_uppercase();
-    SETTLEMENT_WORDS.iter().any(|word| text.contains(word))
+/// Finds an instruction's number in a text, and returns it with its settlement day.
+fn number_in(text: &str) -> Option<(String, Date)> {
+    // Some banks write full-width characters.
+    let narrow = |it: char| match u32::from(it) {
+        code @ 0xFF01..=0xFF5E => char::from_u32(code - 0xFEE0).unwrap_or(it),
+        _ => it,
+    };
+    let text = text.chars().map(narrow).collect::<String>().to_uppercase();
+    text.split("PAY-").skip(1).find_map(|rest| {
+        let (day, rest) = rest.split_once('-')?;
+        let date = Date::parse(day, format_description!("[year][month][day]")).ok()?;
+        let trade =
+            rest.split(|it: char| !it.is_ascii_digit()).next().filter(|it| !it.is_empty())?;
+        Some((format!("PAY-{day}-{trade}"), date))
+    })
 }
 
 /// Returns the days from `first` to `last` whose trades may have been delivered, oldest first.

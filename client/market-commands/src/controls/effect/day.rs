@@ -1,7 +1,8 @@
 //! The effects of proposals about a settlement day and its trades.
 
 use registry_client::proto::{
-    Day, DayState, GetDayRequest, GetTradeHistoryRequest, ReserveUse, Trade, TradeReversal,
+    Day, DayState, GetDayRequest, GetTradeHistoryRequest, ListTradesRequest, ReserveUse, Trade,
+    TradeCorrection, TradeReversal, TradeStatus,
 };
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
@@ -48,7 +49,11 @@ impl EffectLookup<'_> {
     }
 
     pub(super) async fn trade_reversal(&self, order: &TradeReversal) -> Effects {
-        let trade = trade(&self.reads, &order.date, order.trade_number).await?;
+        let booked = booked_trade(&self.reads, &order.date, order.trade_number).await?;
+        let trade = match booked {
+            Some(trade) => trade,
+            None => trade(&self.reads, &order.date, order.trade_number).await?,
+        };
         let buyer = named(&self.account(trade.buyer_account).await?);
         let seller = named(&self.account(trade.seller_account).await?);
         let (quantity, instrument, price) =
@@ -58,11 +63,53 @@ impl EffectLookup<'_> {
              a tonne; any loan for this trade is repaid first"
         )])
     }
+
+    pub(super) async fn trade_correction(&self, order: &TradeCorrection) -> Effects {
+        let after = order.trade.clone().unwrap_or_default();
+        let before = match booked_trade(&self.reads, &order.date, after.trade_number).await? {
+            Some(trade) => sentence!("until now: {}", self.purchase(trade).await?),
+            None => sentence!("no trade with this number is booked, so the trade is added"),
+        };
+        Ok(vec![before, sentence!("after the correction: {}", self.purchase(after).await?)])
+    }
+
+    async fn purchase(&self, trade: Trade) -> Result<String, ClientError> {
+        let buyer = named(&self.account(trade.buyer_account).await?);
+        let seller = named(&self.account(trade.seller_account).await?);
+        let (quantity, instrument, price) =
+            (trade.quantity_tco2e, trade.instrument, trade.price_yuan);
+        Ok(sentence!(
+            "{buyer} buys {quantity} t of {instrument} from {seller} at {price} yuan a tonne"
+        ))
+    }
 }
 
 fn state_name(state: DayState) -> String {
     let name = state.as_str_name();
     language::in_result(name).map_or_else(|| word(name, "DAY_STATE_"), str::to_owned)
+}
+
+/// Returns the trade that is settled under a number, after all corrections and reversals.
+async fn booked_trade(
+    reads: &ReadClient,
+    date: &str,
+    trade_number: u64,
+) -> Result<Option<Trade>, ClientError> {
+    let request = ListTradesRequest { date: date.to_owned(), page_size: 1, ..Default::default() };
+    let mut corrections = reads.list_trades(request).await?.corrections.into_iter();
+    let is_it = |it: &Option<Trade>| it.as_ref().is_some_and(|it| it.trade_number == trade_number);
+    if let Some(corrected) = corrections.find(|it| is_it(&it.trade)) {
+        return Ok(corrected.trade.filter(|_| !corrected.is_reversed));
+    }
+    let request =
+        GetTradeHistoryRequest { date: date.to_owned(), trade_number, ..Default::default() };
+    let mut history = match reads.get_trade_history(request).await {
+        Err(error) if error.is_rejected_with("UNKNOWN_TRADE") => return Ok(None),
+        other => other?,
+    };
+    let last = history.steps.pop().and_then(|step| step.record).filter(|it| it.reversal_event == 0);
+    let settled = [TradeStatus::Delivered, TradeStatus::ReserveCovered];
+    Ok(last.filter(|it| settled.contains(&it.status())).and_then(|it| it.trade))
 }
 
 /// Returns the current version of a trade.

@@ -89,6 +89,7 @@ impl EffectLookup<'_> {
             Command::FreezeExecution(order) => self.execution(order).await,
             Command::FreezeRenewal(order) => self.renewal(order).await,
             Command::FrozenMoneyPayment(order) => self.frozen_money_payment(order).await,
+            Command::TradeCorrection(order) => self.trade_correction(order).await,
             Command::TradeReversal(order) => self.trade_reversal(order).await,
             Command::PledgeActivation(order) => self.activation(order.pledge_id).await,
             Command::PledgeEnforcement(order) => self.enforcement(order.pledge_id).await,

@@ -1,8 +1,13 @@
 //! Determines the day on which trades were made, in Beijing time.
 
+use crate::row::place_of_trade;
+use anyhow::{Error, Result};
 use registry_client::proto::Trade;
 use registry_client::sample::BEIJING;
+use registry_client::{ClientError, RejectedError};
 use registry_presentation::say;
+use registry_support::errors::{Advice, Place};
+use registry_support::table_file::Rows;
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
 use time::{Date, OffsetDateTime};
@@ -14,6 +19,26 @@ pub(super) fn of_another_day(trades: &[Trade], date: &str) -> Option<(usize, Str
     let is_other = |trade: &Trade| beijing(trade.traded_at_ms).is_none_or(|at| at.date() != date);
     let row = trades.iter().position(is_other)?;
     Some((row, moment(trades[row].traded_at_ms)))
+}
+
+/// Fails as a node would if a trade is of another day. `field` names the field of a row's time.
+pub(super) fn require_day(
+    trades: &Rows<Trade>,
+    date: &str,
+    field: impl Fn(usize) -> String,
+) -> Result<()> {
+    let Some((row, moment)) = of_another_day(&trades.rows, date) else { return Ok(()) };
+    let refused = ClientError::Rejected(Box::new(RejectedError {
+        reason: "TRADE_TIME".to_owned(),
+        field: field(row),
+        message: say!("traded at {moment}, which is not on {} in Beijing", date),
+        code: tonic::Code::InvalidArgument,
+        metadata: Default::default(),
+    }));
+    let advice = "nothing was sent: give this day's file, or set --date to the date of the file";
+    Err(Error::new(refused)
+        .context(Advice(advice.to_owned()))
+        .context(Place(place_of_trade(trades, row).unwrap_or_default())))
 }
 
 /// Formats a timestamp in Beijing time.

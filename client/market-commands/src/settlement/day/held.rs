@@ -2,7 +2,12 @@
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::proto::{HeldTradesRequest, TradeResult, TradeResultsReply, TradeStatus};
+use registry_client::proto::event::What;
+use registry_client::proto::event_filter::About;
+use registry_client::proto::{
+    Event, EventFilter, HeldTradesRequest, ListEventsRequest, TradeResult, TradeResultsReply,
+    TradeStatus,
+};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
@@ -61,6 +66,7 @@ pub(super) async fn list(global: &Global, asked: &QueryDate) -> Result<Page> {
         .iter()
         .filter_map(|record| Some(record.trade.as_ref()?.trade_number.to_string()))
         .collect();
+    let page = page.note("after `day run`, the registry retries held trades by itself".to_owned());
     Ok(page.note(match numbers.len() {
         ..=MAX_SUGGESTED_TRADES => say!(
             "after a top-up: registryctl day retry-held --date {date} --trades {}",
@@ -83,7 +89,40 @@ impl Numbers {
     pub(super) async fn fail(&self, global: &Global) -> Result<Page> {
         let reply = global.registry()?.fail_held(self.request(global)).await?;
         let (verdict, notes) = ended(&reply.results);
-        Ok(notes.into_iter().fold(self.page(&reply).with_headline(verdict), Page::note))
+        let mut page = self.page(&reply).with_headline(verdict);
+        // The trades are decided, so a failed read must not look like a failed command.
+        if let Ok(debts) = self.debts(global, &reply).await {
+            page = debts.into_iter().fold(page, Page::note);
+        }
+        Ok(notes.into_iter().fold(page, Page::note))
+    }
+
+    /// Describes each debt to the reserve that the command's own events record.
+    async fn debts(&self, global: &Global, reply: &TradeResultsReply) -> Result<Vec<String>> {
+        let log_index = reply.stamp.map_or(0, |stamp| stamp.log_index);
+        let request = ListEventsRequest {
+            after_log_index: log_index.saturating_sub(1),
+            filter: Some(EventFilter { about: Some(About::Date(self.date.to_string())) }),
+            page_size: 1_000,
+            ..Default::default()
+        };
+        let events = global.reads()?.list_events(request).await?.events;
+        let debt = |event: Event| match event.what.filter(|_| event.log_index == log_index)? {
+            What::TonnesCovered(it) if it.owed_tco2e > 0 => Some(say!(
+                "after trade {}, account {} owes the reserve {} t of {}, which `cash return-tonnes` repays",
+                it.trade_number,
+                it.account_id,
+                it.owed_tco2e,
+                it.instrument
+            )),
+            What::ReserveUsed(it) => Some(say!(
+                "after trade {}, its buyer owes the reserve {} yuan, which `cash reserve repay` repays",
+                it.trade_number,
+                it.claim_yuan
+            )),
+            _ => None,
+        };
+        Ok(events.into_iter().filter_map(debt).collect())
     }
 
     fn request(&self, global: &Global) -> HeldTradesRequest {
@@ -114,16 +153,6 @@ fn ended(results: &[TradeResult]) -> (String, Vec<String>) {
     ]
     .map(|status| of(status).count());
     let notes = [
-        (
-            delivered > 0,
-            "a seller's shortage may have been covered from its registered position or by the \
-             reserve: `query overview` shows any debt, which `cash return-tonnes` repays",
-        ),
-        (
-            covered > 0,
-            "the reserve paid for a buyer, who now owes that money: see `cash reconciliation`, \
-             and repay the money with `cash reserve repay`",
-        ),
         (
             lacks(TradeStatus::Held, "CASH_SHORT"),
             "a buyer is short of money, and either still has time to top up, or the reserve at \

@@ -200,7 +200,7 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<RejectionDetails> 
         }
         _ => {
             "if the file is wrong, correct it; if the registry's trade is wrong, replace it \
-             with `day amend` while the day is DISPUTED"
+             with `day amend`"
         }
     };
     Some(RejectionDetails { told: first.told(), place, advice: advice.to_owned() })

@@ -10,6 +10,7 @@ mod list;
 mod look;
 mod manifest;
 mod objection;
+mod run;
 pub(crate) mod short;
 mod steps;
 mod submit;
@@ -29,6 +30,12 @@ use crate::controls::correction;
 /// The settlement day, step by step.
 #[derive(Debug, Subcommand)]
 pub enum DayCommand {
+    /// Settle a whole day from a file of its trades (exchange).
+    ///
+    /// The command opens the day, sends the trades, and confirms the clearing against the file. The
+    /// registry then delivers the trades, issues the statements, finalizes the day and collects the
+    /// fees. After an interruption, repeat the command. No trade is settled twice.
+    Run(run::Run),
     /// Open a settlement day, so that the exchange can send its trades (registry).
     ///
     /// Next: the exchange sends them with `day submit`.
@@ -69,7 +76,9 @@ pub enum DayCommand {
     /// amend` or `day submit --only-missing`, and `day manifest` is sent again. After a confirmation, the next step is `day
     /// deliver`.
     Confirm(confirm::Confirm),
-    /// Replace or void one trade of a disputed day (exchange).
+    /// Replace or void one trade before the delivery (exchange).
+    ///
+    /// If the manifest was already sent, the day becomes DISPUTED and needs a new manifest.
     Amend(trade::Amend),
     /// Deliver allowances against payment for all of a day's trades (registry, exchange).
     ///
@@ -93,13 +102,21 @@ pub enum DayCommand {
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
     ShortenTopups(correction::ShortenTopups),
-    /// Propose to reverse a delivered trade after a party's objection (registry).
+    /// Propose to reverse a delivered trade (registry).
     ///
     /// The buyer returns the allowances, and the seller returns the money.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
     ReverseTrade(correction::ReverseTrade),
+    /// Propose to rebook or add a trade of a finalized day (registry).
+    ///
+    /// The trade replaces the settled trade with its number, if there is one. Only the difference
+    /// between the two trades moves.
+    ///
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
+    CorrectTrade(correction::CorrectTrade),
     /// List the trades of a day in the order of acceptance (registry, exchange, auditor).
     Trades(trade::List),
     /// Settle one trade immediately, separately from the day's file (exchange).
@@ -162,6 +179,7 @@ pub struct QueryDate {
 impl DayCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
+            Self::Run(run) => run.run(global).await,
             Self::Open(open) => open.run(global).await,
             Self::Submit(submit) => submit.run(global).await,
             Self::Manifest(manifest) => manifest.run(global).await,
@@ -176,6 +194,7 @@ impl DayCommand {
             Self::FailHeld(numbers) => numbers.fail(global).await,
             Self::ShortenTopups(shorten) => shorten.propose(global).await,
             Self::ReverseTrade(reverse) => reverse.propose(global).await,
+            Self::CorrectTrade(correct) => correct.propose(global).await,
             Self::Trades(list) => list.run(global).await,
             Self::Settle(settle) => settle.run(global).await,
             Self::Statements(date) => steps::statements(global, date).await,

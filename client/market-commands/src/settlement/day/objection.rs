@@ -61,6 +61,10 @@ impl ObjectionCommand {
                 registry.resolve_objection(request).await?
             }
         };
-        Ok(view::day_page(&reply))
+        let done = match self {
+            Self::Raise(_) => "the objection is recorded, and an officer will answer it",
+            Self::Resolve(_) => "the objection is resolved",
+        };
+        Ok(view::day_page(&reply).with_headline(done.to_owned()))
     }
 }

@@ -3,10 +3,11 @@
 use anyhow::Result;
 use clap::Args;
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::moment::At;
 use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{
-    DayRequest, GetDayRequest, GetStatementRequest, OpenDayRequest, Resumption, SetHolidaysRequest,
-    Suspension,
+    DayRequest, GetBalancesAtRequest, GetDayRequest, GetStatementRequest, Moment, OpenDayRequest,
+    Resumption, SetHolidaysRequest, Suspension,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::day_arg::DaySelector;
@@ -22,6 +23,7 @@ use registry_support::date::Day;
 use super::{Date, QueryDate, view};
 use crate::controls::control;
 use crate::controls::officer_order::propose_if_needed;
+use crate::holder::account;
 use crate::settlement::calendar::skipped_days;
 
 #[derive(Debug, Args)]
@@ -88,15 +90,28 @@ impl Statement {
             consistency: global.consistency(),
             ..Default::default()
         };
-        let reply = global.reads()?.get_statement(request).await?;
+        let end_of_day = GetBalancesAtRequest {
+            account_id: request.account_id,
+            at: Some(Moment { at: Some(At::SettlementDay(request.date.clone())) }),
+            consistency: request.consistency,
+            ..Default::default()
+        };
+        let reads = global.reads()?;
+        let reply = reads.get_statement(request).await?;
+        let closing = reads.get_balances_at(end_of_day).await?.balances.unwrap_or_default();
         let totals = Record::default()
             .with("date", reply.date)
             .with("account_id", reply.account_id)
             .with("bought_yuan", reply.bought_yuan)
-            .with("sold_yuan", reply.sold_yuan);
+            .with("sold_yuan", reply.sold_yuan)
+            .with("fee_yuan", reply.fee_yuan)
+            .with("net_yuan", reply.net_yuan);
         Ok(Page::default()
             .one(totals)
             .list("lines", &reply.lines, view::statement_line)
+            .list("corrections", &reply.corrections, view::correction)
+            .list("closing_holdings", &closing.holdings, account::view::holding)
+            .list("closing_cash", &closing.cash, account::view::cash)
             .stamp(stamp(reply.stamp)))
     }
 }

@@ -5,18 +5,17 @@ use std::path::PathBuf;
 use anyhow::{Error, Result};
 use clap::Args;
 use registry_client::proto::{Consistency, Day, DayState, GetDayRequest, Trade};
-use registry_client::{ClientError, RejectedError, SubmitOptions};
+use registry_client::{ClientError, SubmitOptions};
 use registry_command_context::global::Global;
 use registry_command_context::{files, progress};
 use registry_presentation::output::{Page, Record};
-use registry_presentation::say;
 use registry_support::date;
-use registry_support::errors::{Advice, Place};
+use registry_support::errors::Advice;
 use registry_support::table_file::Rows;
 use registry_tables::Lines;
 
 use super::compare::{Differences, Part};
-use super::dates::of_another_day;
+use super::dates::{of_another_day, require_day};
 use super::look::{self, RejectionDetails};
 use crate::dry_run;
 use crate::row::{Cut, place_of_trade};
@@ -67,9 +66,7 @@ impl Submit {
         }
         // Accepted chunks cannot be withdrawn, so check the date of every row before sending the
         // first chunk.
-        if let Some((row, moment)) = of_another_day(&trades.rows, &self.date) {
-            return Err(self.another_day(&trades, row, &moment));
-        }
+        self.require_day(&trades)?;
         let (trades, first_chunk) = match self.only_missing {
             true => self.missing(global, trades).await?,
             false => (trades, self.first_chunk),
@@ -115,25 +112,17 @@ impl Submit {
         Ok((Rows { rows, lines: Lines::default(), ..file }, day.chunk_count.saturating_add(1)))
     }
 
-    /// Builds the rejection that a node would return for a trade from another day. No chunk has
-    /// been sent.
-    fn another_day(&self, trades: &Rows<Trade>, row: usize, moment: &str) -> Error {
-        let chunk_trades = self.chunk_trades as usize;
-        let (chunk, index) = (row / chunk_trades, row % chunk_trades);
-        let chunk_number = chunk.saturating_add(self.first_chunk as usize);
-        let refused = ClientError::Rejected(Box::new(RejectedError {
-            reason: "TRADE_TIME".to_owned(),
-            field: format!("chunk.trades[{index}].traded_at_ms"),
-            message: say!("traded at {moment}, which is not on {} in Beijing", self.date),
-            code: tonic::Code::InvalidArgument,
-            metadata: [("chunk_number".to_owned(), chunk_number.to_string())].into(),
-        }));
-        Error::new(refused)
-            .context(Advice(
-                "nothing was sent: give this day's file, or set --date to the date of the file"
-                    .to_owned(),
-            ))
-            .context(Place(place_of_trade(trades, row).unwrap_or_default()))
+    fn require_day(&self, trades: &Rows<Trade>) -> Result<()> {
+        let field =
+            |row| format!("chunk.trades[{}].traded_at_ms", row % self.chunk_trades as usize);
+        require_day(trades, &self.date, field).map_err(|mut error| {
+            let row = of_another_day(&trades.rows, &self.date).map_or(0, |(row, _)| row);
+            let chunk = row / self.chunk_trades as usize + self.first_chunk as usize;
+            if let Some(ClientError::Rejected(rejected)) = error.downcast_mut() {
+                rejected.metadata.insert("chunk_number".to_owned(), chunk.to_string());
+            }
+            error
+        })
     }
 
     /// Adds the affected row of the file, or the next step for a closed day, to a rejection.
@@ -208,6 +197,7 @@ fn advice_for_closed_day(state: DayState) -> Option<&'static str> {
 mod tests {
     use clap::Parser;
     use registry_command_context::exit;
+    use registry_support::errors::Place;
 
     use super::*;
 
@@ -221,9 +211,12 @@ mod tests {
     fn what_was_not_sent_is_not_said_to_be_taken() {
         let words = "submit --date 2021-12-16 --trades day.csv --chunk-trades 2";
         let submit = Line::try_parse_from(words.split(' ')).expect("flags").submit;
-        let trade = |trade_number| Trade { trade_number, ..Default::default() };
+        let trade = |trade_number| {
+            let traded_at_ms = 1_639_620_000_000 + if trade_number == 105 { 86_400_000 } else { 0 };
+            Trade { trade_number, traded_at_ms, ..Default::default() }
+        };
         let trades = Rows::below_a_header((101..=105).map(trade).collect(), "day.csv");
-        let error = submit.another_day(&trades, 4, "2021-12-17T00:30:00+08:00");
+        let error = submit.require_day(&trades).expect_err("another day");
         let place = error.downcast_ref::<Place>().expect("a place");
         assert_eq!(place.0, "line 6 of day.csv, trade number 105");
         let advice = error.downcast_ref::<Advice>().expect("advice");

@@ -44,7 +44,7 @@ enum Status {
     Held,
     /// Ended without delivery after the top-up window.
     Failed,
-    /// Voided while the day was disputed.
+    /// Voided before the delivery.
     Voided,
     /// Delivered with money from the risk reserve.
     ReserveCovered,
@@ -107,6 +107,7 @@ impl List {
         Ok(Page::default()
             .one(Record::default().with("date", date))
             .list("trades", &reply.trades, view::trade_record)
+            .list("corrections", &reply.corrections, view::correction)
             .one(next)
             .stamp(stamp(reply.stamp)))
     }

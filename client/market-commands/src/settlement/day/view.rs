@@ -147,9 +147,26 @@ fn status(status: TradeStatus, event: u64) -> Record {
 
 pub(crate) fn statement_line(line: &StatementLine) -> Record {
     trade(&line.trade.clone().unwrap_or_default())
+        .with("amount_yuan", line.amount_yuan.as_str())
         .and(status(line.status(), line.reversal_event))
         .with("reason", line.reason.as_str())
-        .narrowed_to(&NARROW)
+        .narrowed_to(&[
+            "trade_number",
+            "instrument",
+            "buyer_account",
+            "seller_account",
+            "quantity_tco2e",
+            "price_yuan",
+            "amount_yuan",
+            "status",
+            "reason",
+        ])
+}
+
+pub(crate) fn correction(of: &registry_client::proto::CorrectedTrade) -> Record {
+    trade(&of.trade.clone().unwrap_or_default())
+        .with("event", of.event)
+        .with("reversed", of.is_reversed)
 }
 
 pub(crate) fn held(held: &HeldTrade) -> Record {

@@ -1,8 +1,8 @@
 //! An account stays open until its fees and emissions have been entered.
 
-use registry_ledger::{Command, DayState, Fen, ParameterName as Name, Quantity, Reason, Trade};
+use registry_ledger::{DayState, Fen, ParameterName as Name, Quantity, Reason, Trade};
 
-use super::{assert_accepted, assert_rejected, assert_rejects};
+use super::{assert_accepted, assert_rejects};
 use crate::cash::confirm;
 use crate::compliance::record;
 use crate::fees;
@@ -32,11 +32,8 @@ fn an_account_that_traded_pays_its_fees_first() {
         &[Trade { seller: FUND, ..trade(1) }],
         DayState::Final,
     );
-    let world = world.after([withdraw(FUND, ABC, Fen(430_600)), confirm(ABC, 1)]);
+    let world = world.after([withdraw(FUND, ABC, Fen(430_600 - 1_077)), confirm(ABC, 1)]);
     let mut it = assert_rejects(world, OFFICER, close(FUND, None), IN_USE);
-    let charge = fees::charge(FUND, ABC, "2021-12-16");
-    assert_rejected(&mut it, OFFICER, charge.clone(), (Reason::InsufficientCash, "amount_yuan"));
-    let fee = Command::Deposit { account: FUND, bank: ABC, amount: Fen(1_077) };
-    assert_accepted(&mut it, "bank/103", payment("P1", fee));
-    it.after([charge, close(FUND, None)]);
+    assert_eq!(it.refused(withdraw(FUND, ABC, Fen(1))).reason, Reason::FeesOwed);
+    it.after([fees::charge(FUND, ABC, "2021-12-16"), close(FUND, None)]);
 }

@@ -126,11 +126,10 @@ fn a_reversed_trade_is_not_a_sale_or_a_purchase_for_the_carry_over() {
 }
 
 #[test]
-fn only_a_settled_trade_of_a_party_that_objected_is_reversed() {
+fn only_a_settled_trade_is_reversed() {
     let world = overdue([], &[trade(1), purchase(2)]).after([fail(&[2])]).until(DayState::Final);
     let mut it = Checked::new(world).after([object(POOR)]);
     let cases = [
-        (reversal(), (Reason::UnknownObjection, "trade_number")),
         (reverse_trade("2021-12-16", 2), (Reason::NotReversible, "trade_number")),
         (reverse_trade("2021-12-16", 3), (Reason::UnknownTrade, "trade_number")),
         (reverse_trade("2021-12-15", 1), (Reason::UnknownDay, "date")),

@@ -3,9 +3,12 @@
 //! Numbers count from 1. A failover can leave a gap of at least 100 numbers, which ends at a
 //! multiple of 100.
 
+mod id_offset;
+
 use std::fmt::Display;
 use std::ops::{Deref, DerefMut};
 
+pub(crate) use self::id_offset::IdOffset;
 use crate::finding::{CheckResult, same};
 use crate::journal::bytes::{DecodeError, Reader, Wire};
 use crate::state::stored_books::Mark;
