@@ -32,7 +32,7 @@ def test_a_signed_day_with_immediate_trades_is_settled(tmp_path: Path) -> None:
     assert output.splitlines() == [
         "reserved 1",
         "settled {UNKNOWN_ACCOUNT=1, ok=300}",
-        "DAY_STATE_CONFIRMED",
+        "DAY_STATE_FINAL",
         f"listed {TRADES}",
         f"net {Decimal(moved(TRADES)[1]).scaleb(-2)}",
         "verified {UNKNOWN_PLEDGE=1, ok=1}",

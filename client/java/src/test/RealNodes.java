@@ -17,8 +17,6 @@ import registry.v1.PledgeOuterClass.VerifyPledgeRequest;
 import registry.v1.PreTrade.PreTradeAccount;
 import registry.v1.PreTrade.ReserveRequest;
 import registry.v1.PreTrade.WatchPreTradeReply;
-import registry.v1.Settlement.ConfirmClearingRequest;
-import registry.v1.Settlement.DayRequest;
 import registry.v1.Settlement.ListTradesReply;
 import registry.v1.Settlement.ListTradesRequest;
 import registry.v1.Settlement.OpenDayRequest;
@@ -53,18 +51,10 @@ final class RealNodes {
               .toList();
       System.out.println("settled " + count(exchange.trades().settle(requests)));
 
-      TradingDay chunked =
-          new TradingDay(day.date(), day.trades().subList(IMMEDIATE_TRADES, day.trades().size()));
-      exchange.trades().submit(chunked, ids);
-      exchange.settlement().submitManifest(chunked.manifest());
-      officer.settlement().clearDay(DayRequest.newBuilder().setDate(date).build());
-      ConfirmClearingRequest confirmation =
-          ConfirmClearingRequest.newBuilder()
-              .setDate(date)
-              .setClearingSha256(day.clearingSha256())
-              .build();
-      System.out.println(exchange.settlement().confirmClearing(confirmation).getDay().getState());
-      exchange.trades().deliver(day.date(), 0, results -> {});
+      // The day already has some of the other trades, as after a crash.
+      List<Trade> first = day.trades().subList(IMMEDIATE_TRADES, IMMEDIATE_TRADES + 50);
+      exchange.trades().submit(new TradingDay(day.date(), first), ids);
+      System.out.println(exchange.settleDay(day).getState());
 
       ListTradesRequest list = ListTradesRequest.newBuilder().setDate(date).setPageSize(70).build();
       System.out.println(

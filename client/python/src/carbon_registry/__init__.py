@@ -5,6 +5,7 @@ verifies proof certificates offline.
 """
 
 from carbon_registry.amounts import Amount, format_yuan, parse_yuan
+from carbon_registry.days import settle_day
 from carbon_registry.errors import (
     DeniedError,
     OutcomeUnknownError,
@@ -37,4 +38,5 @@ __all__ = [
     "UnavailableError",
     "format_yuan",
     "parse_yuan",
+    "settle_day",
 ]

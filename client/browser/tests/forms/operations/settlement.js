@@ -12,7 +12,7 @@ const HEADER = '成交编号,交易方式,交易品种,买方账户,卖方账户
 const CURE_PERIOD_MS = 86_400_000;
 const hasPassed = (ms) => until('a deadline to pass', () => Date.now() > ms);
 
-const rowsOf = (date, price) => (number, from, to, tonnes) => [number, '挂牌协议', instrument, to, from, 102, 102, tonnes, price, `${date} 10:00`].join();
+const rowsOf = (date, price) => (number, from, to, tonnes, sellerBank = 102) => [number, '挂牌协议', instrument, to, from, 102, sellerBank, tonnes, price, `${date} 10:00`].join();
 const file = (...rows) => upload('成交记录.csv', [HEADER, ...rows].join('\n'));
 
 /** Expects the review to show a text, and then applies the next check. */
@@ -70,7 +70,7 @@ export async function settlement(t) {
 
   const row = rowsOf(date, price);
   const held = [row(2, seller, late, 10), row(3, seller, poor, 10), row(4, short, buyer, 10)];
-  const [wrong, right] = [file(row(1, seller, buyer, 11), ...held), file(row(1, seller, buyer, 10), ...held)];
+  const [wrong, right] = [file(row(1, seller, buyer, 11), ...held), file(row(1, seller, buyer, 10, 103), ...held)];
   const dayHas = (values) => shows(`day show --date ${date}`, values);
 
   const auction = { date, side: 'sell', instrument, quantity: 100, 'lowest-price': price, hours: '09:00-09:30', reference: '竞价公告一号' };
@@ -84,7 +84,7 @@ export async function settlement(t) {
   await alone(EXCHANGE, 'day manifest', { date, trades: wrong }, dayHas({ state: 'CLOSED' }));
   await alone(OFFICER, 'day clear', { date }, dayHas({ state: 'CLEARED' }));
   await alone(EXCHANGE, 'day confirm', { date, trades: right, dispute: 'on' }, dayHas({ state: 'DISPUTED' }));
-  await alone(EXCHANGE, 'day amend', { date, trade: 1, replacement: file(row(1, seller, buyer, 10)), ...REASON }, reviewed(/挂牌协议/, dayHas({ quantity_tco2e: '40' })));
+  await alone(EXCHANGE, 'day amend', { date, trade: 1, replacement: file(row(1, seller, buyer, 10, 103)), ...REASON }, reviewed(/挂牌协议/, dayHas({ quantity_tco2e: '40' })));
   await alone(EXCHANGE, 'day compare', { date, trades: right }, ({ request }) => assert.match(JSON.stringify(request.result), /成交一致/));
   await alone(EXCHANGE, 'day manifest', { date, trades: right }, dayHas({ state: 'CLOSED' }));
   await alone(OFFICER, 'day clear', { date }, dayHas({ state: 'CLEARED' }));
@@ -104,12 +104,16 @@ export async function settlement(t) {
 
   await alone(OFFICER, 'day statements', { date }, dayHas({ statements_issued: true }));
   await alone(BANK, 'cash instructions', { date }, isWorkbook('payments.xlsx'));
+  const payment = { instruction: `PAY-${date.replaceAll('-', '')}-0`, amount: -10 * price, 'bank-reference': 'S1', 'bank-date': today() };
+  await alone(BANK, 'cash confirm-instruction', payment, booked('instruction_confirmed', { bank_reference: 'S1' }));
   await alone(BANK, 'pledge portfolio', { fall: '12.5' }, isWorkbook('portfolio.xlsx'));
   await alone(firm(late), 'day statement', { date }, ({ request }) => assert.ok(JSON.stringify(request.result).includes(`${10 * price}.00`)));
   await alone(firm(late), 'day objection raise', { date, text: '本单位未委托该笔交易' }, dayHas({ open_objections: 1 }));
   await approved(OFFICER, 'day reverse-trade', { date, trade: 2, ...DOCUMENT }, hasMoney(late, `${10 * price}.00`));
   await alone(OFFICER, 'day objection resolve', { account: late, date, text: '该笔交易已冲正' }, reviewed(/本单位未委托该笔交易/, dayHas({ open_objections: 0 })));
   await alone(OFFICER, 'day finalize', { date }, dayHas({ state: 'FINAL' }));
+  await alone(EXCHANGE, 'day run', { date, trades: right }, dayHas({ state: 'FINAL' }));
+  await approved(OFFICER, 'day correct-trade', { date, trade: file(row(2, seller, late, 5)), ...DOCUMENT }, hasMoney(late, `${5 * price}.00`));
   const fees = { account_id: buyer, fee_yuan: (20 * price / 100).toFixed(2) };
   await alone(OFFICER, 'cash charge-trading-fees', { account: buyer, bank: 102, through: date }, booked('trading_fees_charged', fees));
   await approved(OFFICER, 'cash payout', { from: 'fees', bank: 102, amount: 1, ...DOCUMENT }, booked('paid_out', { amount_yuan: '1.00' }));

@@ -67,6 +67,20 @@ public final class RegistryClient extends Services implements AutoCloseable {
     return new TradeStreams(calls);
   }
 
+  /**
+   * Settles a day with the exchange's identity. The list must have all of the day's trades,
+   * including those that were settled immediately. After any exception or a crash, it is safe to
+   * call this method again.
+   *
+   * @return the day, which is {@code FINAL}, or {@code DELIVERED} with held trades. The ledger then
+   *     delivers each held trade when its top-up arrives, and finalizes the day by itself.
+   * @throws RejectedException with the reason {@code MANIFEST_MISMATCH} if the registry has other
+   *     trades. Nothing is delivered in that case.
+   */
+  public registry.v1.Settlement.Day settleDay(TradingDay day) {
+    return WholeDay.settle(this, day);
+  }
+
   /** Follows the events after a position. The filter's default instance selects all events. */
   public Feed watchEvents(EventFilter filter, FeedPosition after) {
     boolean hasAllEvents = filter.equals(EventFilter.getDefaultInstance());

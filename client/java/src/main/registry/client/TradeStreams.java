@@ -5,11 +5,13 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.time.LocalDate;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import registry.client.Nodes.Route;
 import registry.v1.Common.Stamp;
+import registry.v1.Settlement.Day;
 import registry.v1.Settlement.DeliverDayReply;
 import registry.v1.Settlement.DeliverDayRequest;
 import registry.v1.Settlement.SettleTradeReply;
@@ -64,6 +66,19 @@ public final class TradeStreams {
   public SubmitTradesReply submitChunk(TradeChunk chunk, RequestIds ids, String key) {
     RequestIds.Id id = ids.acquire(key);
     return send(chunk.toByteString(), id.value(), !id.isNew());
+  }
+
+  /** Submits trades after a day's last chunk. A trade's number keeps it from being accepted twice. */
+  void submitAfter(Day day, List<Trade> trades) {
+    for (int first = 0; first < trades.size(); first += CHUNK_TRADES) {
+      TradeChunk chunk =
+          TradeChunk.newBuilder()
+              .setDate(day.getDate())
+              .setChunkNumber(day.getChunkCount() + first / CHUNK_TRADES + 1)
+              .addAllTrades(trades.subList(first, Math.min(first + CHUNK_TRADES, trades.size())))
+              .build();
+      send(chunk.toByteString(), UUID.randomUUID().toString(), false);
+    }
   }
 
   private SubmitTradesReply send(ByteString chunk, String id, boolean wasUsed) {
