@@ -222,6 +222,42 @@ async fn the_officers_are_played_through_a_pledge_and_all_three_days() -> Result
 }
 
 #[tokio::test]
+async fn an_advanced_clock_ends_a_top_up_window_and_lasts_until_a_reset() -> Result<()> {
+    let desk = Desk::new("sandbox-clock")?;
+    assert!(desk.refusal("--advance-clock 1h").await?.contains("no sandbox is running"));
+    let sandbox = desk.start("--port 0").await?;
+    let advance = async |period: &str| {
+        let done =
+            desk.sandbox(&format!("--advance-clock {period} --output json"))?.output().await?;
+        ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+        Ok(serde_json::from_slice::<Value>(&done.stdout)?["date"].clone())
+    };
+    // Account 2 has no money at bank 104.
+    let date = sandbox.text("next_day");
+    let header = "trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,seller_bank,\
+                  quantity_tco2e,price_yuan,traded_at";
+    let trade = format!("1,listed,CEA-2020,2,1,104,102,100,80.00,{date}T10:00:00+08:00");
+    fs::write(desk.0.join("day.csv"), format!("{header}\n{trade}\n"))?;
+    let day = desk.call("exchange-sh", &format!("day run --date {date} --trades day.csv")).await?;
+    assert_eq!(day["state"], "DELIVERED");
+    advance("3d").await?;
+    desk.wait_for("exchange-sh", &format!("day show --date {date}"), "state", "FINAL").await?;
+    assert!(desk.refusal("--advance-clock 364d").await?.contains("at most 366 days"));
+
+    let later = advance("40d").await?;
+    let later = later.as_str().context("no date")?;
+    let report = format!("cash report --bank 102 --balance 1 --date {later}");
+    sandbox.stop(&desk, "INT").await?;
+    let sandbox = desk.start("").await?;
+    desk.call("bank-102", &report).await?;
+    sandbox.stop(&desk, "INT").await?;
+    let sandbox = desk.start("--reset").await?;
+    let refused = desk.call("bank-102", &report).await.expect_err("the date is in the future");
+    assert!(refused.to_string().contains("FUTURE_DAY"), "{refused}");
+    sandbox.stop(&desk, "INT").await
+}
+
+#[tokio::test]
 async fn a_restart_keeps_the_data_and_a_reset_replaces_only_the_ledger() -> Result<()> {
     let desk = Desk::new("sandbox-reset")?;
     let first = desk.start("--port 0").await?;
@@ -338,7 +374,7 @@ async fn a_busy_port_and_a_missing_node_program_are_explained() -> Result<()> {
 async fn the_overview_is_printed_in_chinese() -> Result<()> {
     let desk = Desk::new("sandbox-chinese")?;
     let command = desk.sandbox("--port 0 --lang zh")?;
-    let (process, stdout) = desk.spawn_until(command, "settle-day").await?;
+    let (process, stdout) = desk.spawn_until(command, "day run").await?;
     for expected in ["沙箱", "证书文件", "pki/users/bank-102.pem", "Sandbox-Firm-8", "CEA-2025"]
     {
         assert!(stdout.contains(expected), "{stdout}");

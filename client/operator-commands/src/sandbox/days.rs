@@ -9,16 +9,16 @@ use anyhow::{Context as _, Result};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{Day, DayState, ListDaysRequest, ParameterChange, ParameterName};
 use registry_client::sample::{
-    BEIJING, DEFAULT_INSTRUMENT, DayFigures, DayTrade, PublishedDay, SessionPrices,
+    DEFAULT_INSTRUMENT, DayFigures, DayTrade, PublishedDay, SessionPrices,
 };
 use registry_client::{ReadClient, TwoOfficers};
 use registry_command_context::files;
 use registry_presentation::say;
 use time::macros::format_description;
-use time::{Date, OffsetDateTime, Weekday};
+use time::{Date, Weekday};
 
 use super::folder::{Folder, TRADES};
-use super::sample;
+use super::{clock, sample};
 
 /// Number of trading days that a new sandbox leaves for the exchange to settle.
 ///
@@ -33,7 +33,7 @@ const LISTED_TCO2E: i64 = 10_000;
 const BLOCK_TCO2E: i64 = 100_000;
 
 pub(super) fn today() -> Date {
-    OffsetDateTime::now_utc().to_offset(BEIJING).date()
+    clock::today(0)
 }
 
 pub(super) fn parse(date: &str) -> Result<Date> {
@@ -114,10 +114,15 @@ pub(super) fn trade_file(folder: &Folder, date: Date) -> PathBuf {
 
 /// Writes a file of trades for `first`, and for each later trading day up to today. An existing file
 /// stays, because the user may have edited or submitted it.
-pub(super) fn write_trade_files(folder: &Folder, first: Date, close_fen: i64) -> Result<()> {
+pub(super) fn write_trade_files(
+    folder: &Folder,
+    first: Date,
+    close_fen: i64,
+    today: Date,
+) -> Result<()> {
     let parent = folder.join(TRADES);
     fs::create_dir_all(&parent).with_context(|| say!("cannot write {}", parent.display()))?;
-    let last = first.max(today());
+    let last = first.max(today);
     for date in weekdays_from(first).take_while(|date| *date <= last).take(TRADE_FILES_LIMIT) {
         let path = trade_file(folder, date);
         if !path.exists() {

@@ -25,6 +25,8 @@ pub(super) const LEDGER: &str = "sandbox-ledger";
 pub(super) const TRADES: &str = "sandbox-trades";
 pub(super) const PKI: &str = "pki";
 pub(super) const POLICY: &str = "policy.txt";
+/// The file that says by how many milliseconds the sandbox's clock is ahead.
+pub(super) const CLOCK: &str = "sandbox-clock";
 /// The folder in which the TLS certificates are created, so that `PKI` is never incomplete.
 const UNFINISHED_PKI: &str = "sandbox-pki.new";
 
@@ -37,6 +39,9 @@ pub(super) struct Settings {
     pub(super) ports: Ports,
     /// Whether the sample data is complete.
     pub(super) is_loaded: bool,
+    /// The offset of the clock with which the sandbox has last begun to serve.
+    #[serde(default)]
+    pub(super) clock_ahead_ms: i64,
 }
 
 /// The keys that every version of the marker file has.
@@ -55,6 +60,7 @@ impl Settings {
             cluster_id: format!("sandbox-{}", hex(&random_bytes::<4>()?)),
             ports,
             is_loaded: false,
+            clock_ahead_ms: 0,
         })
     }
 
@@ -63,7 +69,7 @@ impl Settings {
     }
 }
 
-/// A folder that this process has locked.
+/// A folder that this process or a running sandbox has locked.
 pub(super) struct Folder {
     path: PathBuf,
     lock: File,
@@ -86,6 +92,19 @@ impl Folder {
                 path.display()
             ))),
             Err(TryLockError::Error(error)) => Err(error).with_context(unusable),
+        }
+    }
+
+    /// Opens the folder of a sandbox that another process runs.
+    pub(super) fn of_running_sandbox(path: &Path) -> Result<Self> {
+        let lock = registry_client::folder::open_lock(path).ok();
+        let lock = lock.filter(|lock| matches!(lock.try_lock(), Err(TryLockError::WouldBlock)));
+        match lock.map(|lock| Self { path: path.to_owned(), lock }) {
+            Some(folder) if folder.settings()?.is_some() => Ok(folder),
+            _ => bail!(Usage(say!(
+                "no sandbox is running in {}: start it first, or give its folder with --dir",
+                path.display()
+            ))),
         }
     }
 
@@ -153,6 +172,7 @@ impl Folder {
     pub(super) fn reset(&self, settings: &Settings) -> Result<()> {
         // Save first, so that the next start completes a reset that is interrupted.
         self.save(settings)?;
+        self.write(CLOCK, "0")?;
         for path in [LEDGER, TRADES, UNFINISHED_PKI].map(|name| self.join(name)) {
             // For a symbolic link, this removes the link and not its target.
             match fs::remove_dir_all(&path) {

@@ -1,6 +1,7 @@
 //! `sandbox`: runs one local node with sample data, against which a participant develops a program.
 //! See `docs/integration/sandbox.md`.
 
+mod clock;
 mod days;
 mod folder;
 mod node;
@@ -10,11 +11,11 @@ mod parties;
 mod sample;
 mod shell;
 
-use std::convert::Infallible;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
+use registry_command_context::duration::{self, Period};
 use registry_command_context::global::Global;
 use registry_command_context::interrupt::Signals;
 use registry_presentation::output::{self, Format, Page};
@@ -51,6 +52,11 @@ pub struct Sandbox {
     /// open, clear and finalize settlement days.
     #[arg(long)]
     play_officers: bool,
+    /// Move the clock of the running sandbox ahead, such as by 2h or 3d, and exit. Only --reset
+    /// moves it back.
+    #[arg(long, value_name = "DURATION", value_parser = duration::positive)]
+    #[arg(conflicts_with_all = ["port", "reset", "play_officers", "node_program"])]
+    advance_clock: Option<Period>,
     /// Path of the registry-node binary. Default: found in the directory of registryctl or in PATH.
     #[arg(long, value_name = "FILE")]
     node_program: Option<PathBuf>,
@@ -67,19 +73,29 @@ impl Sandbox {
                     .to_owned()
             ));
         }
+        if let Some(period) = self.advance_clock {
+            return clock::advance(&self.dir, period.ms()).await;
+        }
         let mut signals = Signals::listen()?;
         let program = node::find_program(self.node_program.as_deref())?;
         let folder = Folder::open(&self.dir)?;
-        let settings = self.prepare(&folder)?;
-        let mut node = Node::start(&program, &folder, &settings)?;
-        let outcome = tokio::select! {
-            biased;
-            _ = signals.next() => Ok(()),
-            failure = node.failure() => Err(failure),
-            Err(error) = Box::pin(self.serve(global, &folder, settings)) => Err(error),
-        };
-        let stopped = node.stop().await;
-        outcome.and(stopped)?;
+        let mut settings = self.prepare(&folder)?;
+        let mut is_first_start = true;
+        loop {
+            settings.clock_ahead_ms = clock::requested_ms(&folder)?;
+            let mut node = Node::start(&program, &folder, &settings)?;
+            let must_restart = tokio::select! {
+                biased;
+                _ = signals.next() => Ok(false),
+                failure = node.failure() => Err(failure),
+                ended = Box::pin(self.serve(global, &folder, &settings, is_first_start)) => ended.map(|()| true),
+            };
+            let stopped = node.stop().await;
+            if !must_restart.and_then(|must_restart| stopped.map(|()| must_restart))? {
+                break;
+            }
+            (settings.is_loaded, is_first_start) = (true, false);
+        }
         output::note("the sandbox has stopped; start it again to continue with the same data");
         Ok(Page::default())
     }
@@ -109,34 +125,42 @@ impl Sandbox {
         Ok(settings)
     }
 
-    /// Loads the sample data if necessary, prints the overview, and then runs until it is dropped.
+    /// Loads the sample data if necessary, and then runs until the clock is advanced.
     async fn serve(
         &self,
         global: &Global,
         folder: &Folder,
-        settings: Settings,
-    ) -> Result<Infallible> {
-        let parties = Parties::new(folder, &settings);
-        let status = node::wait_until_responding(&parties.operator()?, folder, &settings).await?;
+        settings: &Settings,
+        is_first_start: bool,
+    ) -> Result<()> {
+        let (parties, ahead_ms) = (Parties::new(folder, settings), settings.clock_ahead_ms);
+        let status = node::wait_until_responding(&parties.operator()?, folder, settings).await?;
         if !settings.is_loaded {
             let loading = Box::pin(sample::load(&parties, folder, status));
             loading.await.context("cannot load the sample data of the sandbox")?;
-            folder.save(&Settings { is_loaded: true, ..settings.clone() })?;
         }
         let officers = parties.officers()?;
         let overview = Overview::read(officers.maker().reads()).await?;
-        days::write_trade_files(folder, overview.next_day, overview.close_fen)?;
-        shell::write_files(folder, &settings, &overview)?;
-        output::answer(overview.page(folder, &settings), global.output_options(), false)?;
-        output::note("the sandbox is running; press Ctrl-C to stop it");
-        if global.output == Format::Table {
+        days::write_trade_files(
+            folder,
+            overview.next_day,
+            overview.close_fen,
+            clock::today(ahead_ms),
+        )?;
+        shell::write_files(folder, settings, &overview)?;
+        folder.save(&Settings { is_loaded: true, ..settings.clone() })?;
+        if is_first_start {
+            output::answer(overview.page(folder, settings), global.output_options(), false)?;
+            output::note("the sandbox is running; press Ctrl-C to stop it");
+        }
+        if is_first_start && global.output == Format::Table {
             // Tables wrap long lines, but a command must stay on one line to be copied.
             output::note("in another terminal, try:");
             output::tell(&format!("  {}", overview::next_commands(folder).join("\n  ")));
         }
-        if self.play_officers {
-            Box::pin(officers::play(&officers)).await;
+        tokio::select! {
+            changed = clock::changed(folder, ahead_ms) => changed,
+            never = Box::pin(officers::play(&officers, ahead_ms)), if self.play_officers => match never {},
         }
-        std::future::pending().await
     }
 }

@@ -119,6 +119,7 @@ impl Node {
         let output = File::create(&log).with_context(|| say!("cannot write {}", log.display()))?;
         let mut node = command(program);
         node.arg("--config").arg(folder.join(CONFIG)).current_dir(folder.path());
+        node.arg(format!("--clock-offset-ms={}", settings.clock_ahead_ms));
         // The node holds the folder's lock as its input, so nothing resets the folder under a node
         // that is still stopping.
         node.stdin(folder.share_lock()?).stdout(output.try_clone()?).stderr(output);

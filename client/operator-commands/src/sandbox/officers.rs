@@ -14,16 +14,16 @@ use registry_client::proto::{
 use registry_command_context::exit;
 use registry_presentation::output;
 
-use super::days;
+use super::{clock, days};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The pause after a step has failed. The ledger stores every rejection, so retries must be rare.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Takes each step as soon as it is possible, until the future is dropped.
-pub(super) async fn play(officers: &TwoOfficers) -> Infallible {
+pub(super) async fn play(officers: &TwoOfficers, clock_ahead_ms: i64) -> Infallible {
     tokio::select! {
-        never = repeat(async || Box::pin(advance_day(officers)).await) => never,
+        never = repeat(async || Box::pin(advance_day(officers, clock_ahead_ms)).await) => never,
         never = repeat(async || Box::pin(activate_accepted(officers)).await) => never,
     }
 }
@@ -46,7 +46,7 @@ async fn repeat(step: impl AsyncFn() -> Result<()>) -> Infallible {
 }
 
 /// Takes the next step of the latest settlement day, if that step belongs to an officer.
-async fn advance_day(officers: &TwoOfficers) -> Result<()> {
+async fn advance_day(officers: &TwoOfficers, clock_ahead_ms: i64) -> Result<()> {
     let registry = officers.maker();
     let day = days::latest(registry.reads()).await?;
     let request = DayRequest { request_id: String::new(), date: day.date.clone() };
@@ -57,7 +57,7 @@ async fn advance_day(officers: &TwoOfficers) -> Result<()> {
         _ if day.held_count > 0 || day.open_objections > 0 => {}
         DayState::Delivered if day.statements_issued => drop(registry.finalize_day(request).await?),
         DayState::Delivered => drop(registry.issue_statements(request).await?),
-        DayState::Final if next <= days::today() => {
+        DayState::Final if next <= clock::today(clock_ahead_ms) => {
             let opening = OpenDayRequest { date: next.to_string(), ..Default::default() };
             registry.open_day(opening).await?;
         }

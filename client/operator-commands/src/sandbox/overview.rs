@@ -23,10 +23,8 @@ use super::{days, parties, shell};
 const CLOSE_LIFE_DAYS: i64 = 10;
 
 const BANK_COMMAND: &str = r"registryctl --context sandbox --as bank-102 inbox";
-const EXCHANGE_COMMAND: &str = concat!(
-    r#"registryctl --context sandbox settle-day --date "$DAY" --trades "$TRADES" "#,
-    "--registry-identity registry-officer-1 --exchange-identity exchange-sh"
-);
+const EXCHANGE_COMMAND: &str =
+    r#"registryctl --context sandbox --as exchange-sh day run --date "$DAY" --trades "$TRADES""#;
 
 /// The sandbox's ledger at the start.
 pub(super) struct Overview {
@@ -77,7 +75,7 @@ impl Overview {
             .many("accounts", self.accounts.iter().zip(parties::customers()).map(account).collect())
             .many("banks", self.banks.iter().map(bank).collect())
             .many("instruments", self.instruments.iter().map(instrument).collect());
-        let page = match self.warning(days::today()) {
+        let page = match self.warning(super::clock::today(settings.clock_ahead_ms)) {
             Some(warning) => page.with_warning(warning),
             None => page,
         };
