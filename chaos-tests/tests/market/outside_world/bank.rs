@@ -20,6 +20,7 @@ pub(super) fn bank_of(account: u64) -> u32 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Owner {
     Firm(u64),
+    Fees(u32),
     Reserve(u32),
     Proceeds(u32),
     Suspense(u32),
@@ -29,7 +30,10 @@ impl Owner {
     pub(super) fn bank(self) -> u32 {
         match self {
             Self::Firm(account) => bank_of(account),
-            Self::Reserve(bank) | Self::Proceeds(bank) | Self::Suspense(bank) => bank,
+            Self::Fees(bank)
+            | Self::Reserve(bank)
+            | Self::Proceeds(bank)
+            | Self::Suspense(bank) => bank,
         }
     }
 }
@@ -68,8 +72,10 @@ pub(super) enum Purpose {
     Mistyped(Reversal),
     Payout,
     UnconfirmedWithdrawal(u64),
-    Settlement,
-    SettlementPart,
+    /// The payment of the instruction with this number.
+    Settlement(String),
+    /// A part of an instruction's payment. The last part has the number and the whole amount.
+    SettlementPart(Option<(String, i64)>),
 }
 
 #[derive(Clone, Debug)]
@@ -95,7 +101,7 @@ impl Entry {
 
     fn row(&self) -> String {
         let text = match (&self.purpose, self.account) {
-            (Purpose::Settlement, _) => "清算款".to_owned(),
+            (Purpose::Settlement(number), _) => format!("清算款 {number}"),
             (_, Some(account)) => format!("登记账户{account}"),
             _ => String::new(),
         };

@@ -2,11 +2,12 @@
 //! mistakes and correct them. See "The outside world" in `docs/internals/reliability.md`.
 //!
 //! `bank` and `exchange` are the outside books, which never copy a balance from the registry.
-//! `world` runs a day and compares the books. The day's steps are in `payments`, `trading`, `loans`
-//! and `statements`, and `incidents` decides which of them go wrong.
+//! `world` runs a day and compares the books. The day's steps are in `payments`, `trading`, `loans`,
+//! `fees` and `statements`, and `incidents` decides which of them go wrong.
 
 mod bank;
 mod exchange;
+mod fees;
 mod incidents;
 mod loans;
 mod payments;
@@ -20,11 +21,10 @@ use anyhow::{Context as _, Result};
 use self::incidents::Incidents;
 use self::world::World;
 
-/// A longer run starts a new market after this many days, because each import reads its bank's whole
-/// journal. It also keeps the replay of a failure short.
+/// A longer run starts a new market after this many days, which keeps the replay of a failure short.
 const MARKET_DAYS: u64 = 50;
 /// Every incident occurs within this many days of the default seed.
-const DEFAULT_DAYS: u64 = 15;
+const DEFAULT_DAYS: u64 = 20;
 
 fn setting(name: &str) -> Result<Option<u64>> {
     let value = std::env::var(name).ok().map(|text| text.parse());

@@ -168,8 +168,13 @@ impl World {
         let (owner, amount_yuan) = (Owner::Firm(account_id), format_fen(fen));
         let request =
             RequestWithdrawalRequest { account_id, bank_id, amount_yuan, ..Default::default() };
-        let reply = self.registry.firm(account_id).request_withdrawal(request).await?;
-        let withdrawal_id = reply.withdrawal.unwrap_or_default().withdrawal_id;
+        let reply = self.registry.firm(account_id).request_withdrawal(request).await;
+        // Yesterday's report lacked the payment that has only just arrived.
+        if self.bank(bank_id).entries.iter().any(|it| matches!(it.purpose, Purpose::Settlement(_)))
+        {
+            return ensure_refused(reply, "BANK_SHORT");
+        }
+        let withdrawal_id = reply?.withdrawal.unwrap_or_default().withdrawal_id;
         if self.incidents.occurs(Incident::ConfirmationOmitted) {
             self.pay(owner, -fen, Purpose::UnconfirmedWithdrawal(withdrawal_id));
         } else if self.incidents.occurs(Incident::WithdrawalWronglyConfirmed) {

@@ -6,14 +6,14 @@ use std::fs;
 
 use anyhow::{Context as _, Result, ensure};
 use registry_chaos_tests::cluster::{Cluster, Layout, TimeSource};
-use registry_chaos_tests::market::{Market, opening_ms, set_parameter};
+use registry_chaos_tests::market::{INSTRUMENT, Market, new_firm, opening_ms, set_parameter};
 use registry_chaos_tests::scratch;
 use registry_client::amount::format_fen;
 use registry_client::pki::{self, Role};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    AccountLimits, DailyLimits, GetJournalRequest, ListEventsRequest, ParameterName, Reversal,
-    ReversalKind,
+    AccountLimits, DailyLimits, GetJournalRequest, Issuance, ListEventsRequest, ParameterName,
+    Reversal, ReversalKind,
 };
 use registry_client::{
     BankClient, ClientError, Connector, ExchangeClient, FirmClient, ReadClient, RegistryClient,
@@ -23,6 +23,7 @@ use time::Date;
 use time::macros::date;
 
 use super::bank::{BANKS, Owner};
+use super::fees::FEE_PERCENT;
 use crate::scene::RTT;
 
 /// The day on which the banks book the opening balances.
@@ -31,6 +32,8 @@ pub(super) const FIRST_DATE: Date = date!(2026 - 10 - 14);
 pub(super) const TRADERS: u64 = 6;
 /// The accounts 7 and 8 have almost no money.
 pub(super) const FIRMS: u64 = 8;
+/// This account sells allowances that it has not made available.
+pub(super) const DEFAULTER: u64 = 9;
 pub(super) const OPENING_TONNES: i64 = 1_000_000;
 pub(super) const DOCUMENT: &str = "decision 1";
 
@@ -57,7 +60,9 @@ impl Registry {
         cluster.bootstrap().await?;
         let officers = cluster.officers()?;
         set_parameter(&officers, ParameterName::Repos, "on").await?;
+        set_parameter(&officers, ParameterName::TradingFee, FEE_PERCENT).await?;
         Market::set_up(&officers, FIRMS, OPENING_TONNES, 0).await?;
+        officers.maker().open_account(new_firm(DEFAULTER)).await?;
         let (mut banks, mut firms) = (BTreeMap::new(), BTreeMap::new());
         for bank in BANKS {
             banks.insert(bank, BankClient::new(cluster.connect_as(&format!("bank-{bank}"))?));
@@ -98,6 +103,19 @@ impl Registry {
     pub(super) async fn decide(&self, command: Command) -> Result<()> {
         let decided = Box::pin(self.officers.carry_out("", command.clone())).await;
         decided.map(drop).with_context(|| format!("{command:?}"))
+    }
+
+    /// Issues allowances into an account's registered position.
+    pub(super) async fn issue(
+        &self,
+        account_id: u64,
+        quantity_tco2e: i64,
+        date: Date,
+    ) -> Result<()> {
+        let (instrument, document) = (INSTRUMENT.to_owned(), format!("allocation of {date}"));
+        let issuance = Issuance { account_id, instrument, quantity_tco2e, document };
+        self.officers.issue("", issuance).await?;
+        Ok(())
     }
 
     /// Prepares the reversal of the booking that is about to be made. Its `event` is the last event

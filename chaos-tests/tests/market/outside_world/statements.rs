@@ -4,7 +4,7 @@
 use anyhow::{Context as _, Result, bail, ensure};
 use registry_chaos_tests::cluster::registryctl_command;
 use registry_client::amount::format_fen;
-use registry_client::proto::ReportBalanceRequest;
+use registry_client::proto::{ConfirmInstructionRequest, ReportBalanceRequest};
 use serde_json::Value;
 use time::Date;
 
@@ -32,15 +32,20 @@ impl World {
             ensure!(outcome.contains("add the missing statements"), "no gap was found: {outcome}");
             files = vec![evening, morning];
         }
+        let is_in_parts = entries.iter().any(|it| matches!(it.purpose, Purpose::SettlementPart(_)));
+        let is_paid_wrongly = is_in_parts || self.late_payment.is_some();
         for (entry, line) in entries.iter().zip(self.import(bank, &files).await?) {
+            // Every other reason for a review has its own mistake in the entry's purpose.
+            let is_doubtful = line["reason"] == "POSSIBLY_SETTLEMENT";
+            ensure!(is_paid_wrongly || !is_doubtful, "a needless review of {entry:?}");
             self.review(entry, &line).await.with_context(|| format!("{entry:?}: {line}"))?;
         }
         self.reject_unpaid_withdrawal(bank).await?;
         if self.incidents.occurs(Incident::ImportRepeated) {
             for (entry, line) in entries.iter().zip(self.import(bank, &files).await?) {
                 let expected = match entry.purpose {
-                    Purpose::Settlement => "SETTLEMENT",
-                    Purpose::SettlementPart | Purpose::BookedUnderInventedReference => "REVIEW",
+                    Purpose::Settlement(_) => "SETTLEMENT",
+                    Purpose::SettlementPart(_) | Purpose::BookedUnderInventedReference => "REVIEW",
                     _ if entry.fen < 0 => "PAID_OUT",
                     _ => "ALREADY_BOOKED",
                 };
@@ -85,8 +90,19 @@ impl World {
             | (Purpose::BookedByHand, "ALREADY_BOOKED")
             | (Purpose::BookedUnderInventedReference, "POSSIBLY_BOOKED")
             | (Purpose::Payout, "PAID_OUT")
-            | (Purpose::Settlement, "SETTLEMENT")
-            | (Purpose::SettlementPart, "POSSIBLY_SETTLEMENT") => {}
+            | (Purpose::Settlement(_), "SETTLEMENT")
+            | (Purpose::SettlementPart(None), "POSSIBLY_SETTLEMENT") => {}
+            (Purpose::SettlementPart(Some((number, fen))), "POSSIBLY_SETTLEMENT") => {
+                let request = ConfirmInstructionRequest {
+                    bank_id: entry.bank,
+                    instruction_number: number.clone(),
+                    amount_yuan: format_fen(*fen),
+                    bank_reference: entry.booking_reference(),
+                    bank_date: entry.date.to_string(),
+                    ..Default::default()
+                };
+                self.registry.banks[&entry.bank].confirm_instruction(request).await?;
+            }
             (Purpose::Anonymous, "SUSPENSE") => {
                 self.suspense.push((entry.clone(), text("bank_reference").to_owned()));
             }

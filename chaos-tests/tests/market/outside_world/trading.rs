@@ -7,7 +7,8 @@ use registry_client::amount::format_fen;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     AmendTradeRequest, ConfirmClearingRequest, DayRequest, DayState, HeldTradesRequest,
-    RaiseObjectionRequest, ResolveObjectionRequest, Trade, TradeReversal, TradeStatus,
+    RaiseObjectionRequest, ResolveObjectionRequest, Trade, TradeCorrection, TradeReversal,
+    TradeStatus,
 };
 use registry_client::{ClientError, SubmitOptions};
 use time::Date;
@@ -15,7 +16,7 @@ use time::Date;
 use super::bank::{Owner, bank_of};
 use super::exchange::Deal;
 use super::incidents::Incident;
-use super::registry::{DOCUMENT, FIRMS, TRADERS, ensure_refused};
+use super::registry::{DEFAULTER, DOCUMENT, FIRMS, TRADERS, ensure_refused};
 use super::world::World;
 
 const CHUNK_TRADES: usize = 100;
@@ -59,12 +60,48 @@ impl World {
         self.registry.set_clock(self.today, 15)?;
         let sale = self.sell_collateral().await.context("selling collateral")?;
         let count = self.incidents.rng.between(4, 12);
-        let mut trades = (0..count).map(|_| self.any_trade()).collect::<Result<Vec<_>>>()?;
+        let trades = (0..count).map(|_| self.any_trade()).collect::<Result<Vec<_>>>()?;
+        self.is_automatic = self.incidents.occurs(Incident::OrdinaryDay);
+        let deals = match self.is_automatic {
+            true => Box::pin(self.settle_in_one_step(trades, sale)).await?,
+            false => Box::pin(self.settle_in_steps(trades, sale)).await?,
+        };
+        for deal in &deals {
+            self.exchange.book(deal)?;
+            self.fees.count(self.today, deal, 1)?;
+        }
+        if self.is_automatic {
+            self.book_fees();
+        }
+        Ok(deals)
+    }
+
+    async fn settle_in_one_step(
+        &self,
+        trades: Vec<Trade>,
+        sale: Option<Deal>,
+    ) -> Result<Vec<Deal>> {
+        let deals: Vec<Deal> = trades.into_iter().map(Deal::plain).chain(sale).collect();
+        let trades: Vec<Trade> = deals.iter().map(|deal| deal.trade.clone()).collect();
+        let reply = self.registry.exchange.settle_day(&self.today.to_string(), &trades).await?;
+        ensure!(reply.day.as_ref().is_some_and(|day| day.state() == DayState::Final), "{reply:?}");
+        Ok(deals)
+    }
+
+    async fn settle_in_steps(
+        &mut self,
+        mut trades: Vec<Trade>,
+        sale: Option<Deal>,
+    ) -> Result<Vec<Deal>> {
         let is_covered = self.incidents.occurs(Incident::CoveredDefault);
         let is_short = is_covered || self.incidents.occurs(Incident::TopUp);
         if is_short {
             let buyer = FIRMS - self.incidents.rng.below(FIRMS - TRADERS);
             trades[0] = between(buyer, trades[0].seller_account, trades[0].clone());
+        }
+        let defaults = self.incidents.occurs(Incident::SellerDefaults);
+        if defaults {
+            trades[3] = between(trades[3].buyer_account, DEFAULTER, trades[3].clone());
         }
         let (date, immediate) = (self.today.to_string(), sale.iter().map(|of| of.trade.clone()));
         let day = ExchangeDay::with_immediate(&date, trades.clone(), immediate.collect())?;
@@ -77,14 +114,35 @@ impl World {
         day.confirm(officer, exchange).await?;
         for _ in 0..=u8::from(self.incidents.occurs(Incident::StepsRepeated)) {
             let held = exchange.deliver_day(&date, 0, |_| {}).await?.held;
-            ensure!(held.len() == usize::from(is_short), "the held trades are {held:?}");
+            ensure!(
+                held.len() == usize::from(is_short) + usize::from(defaults),
+                "the held trades are {held:?}"
+            );
         }
         let mut deals: Vec<Deal> = trades.into_iter().map(Deal::plain).chain(sale).collect();
         if is_short {
             self.settle_held(&mut deals[0], is_covered).await?;
         }
-        deals.iter().try_for_each(|deal| self.exchange.book(deal))?;
+        if defaults && !self.end_sellers_default(&deals[3].trade).await? {
+            deals.remove(3);
+        }
         Ok(deals)
+    }
+
+    /// Decides a trade whose seller has no allowances for sale. Returns whether it was delivered.
+    async fn end_sellers_default(&mut self, trade: &Trade) -> Result<bool> {
+        let is_covered = self.incidents.occurs(Incident::SellerCoversDefault);
+        if is_covered {
+            self.registry.issue(DEFAULTER, trade.quantity_tco2e, self.today).await?;
+            *self.exchange.tonnes.entry(DEFAULTER).or_default() += trade.quantity_tco2e;
+        }
+        self.registry.set_clock(self.today, 18)?;
+        let (date, trade_numbers) = (self.today.to_string(), vec![trade.trade_number]);
+        let request = HeldTradesRequest { date, trade_numbers, ..Default::default() };
+        let reply = self.registry.officer().fail_held(request).await?;
+        let status = if is_covered { TradeStatus::Delivered } else { TradeStatus::Failed };
+        ensure!(reply.results[0].status() == status, "{reply:?}");
+        Ok(is_covered)
     }
 
     /// Sends the clerk's file. If it differs from the exchange's books, disputes and repairs the day.
@@ -151,7 +209,9 @@ impl World {
 
     /// Issues the statements, and reverses the trades to which a buyer objects.
     pub(super) async fn answer_objections(&mut self, deals: Vec<Deal>) -> Result<()> {
-        self.registry.officer().issue_statements(day_request(self.today)).await?;
+        if !self.is_automatic {
+            self.registry.officer().issue_statements(day_request(self.today)).await?;
+        }
         for (index, deal) in deals.iter().enumerate() {
             if deal.lent_fen > 0 && self.incidents.occurs(Incident::CoveredTradeReversed) {
                 self.reverse_trade(deal).await?;
@@ -163,9 +223,28 @@ impl World {
                 }
             } else if index == 1 && self.incidents.occurs(Incident::TradeReversed) {
                 self.reverse_trade(deal).await?;
+            } else if index == 2 {
+                self.unchecked.get_or_insert((self.today, deal.clone()));
             }
         }
         Ok(())
+    }
+
+    /// Rebooks a trade of an earlier day, whose price was 50 fen too high.
+    pub(super) async fn correct_earlier_price(&mut self) -> Result<()> {
+        let found =
+            self.unchecked.take_if(|_| self.incidents.occurs(Incident::PriceFoundWrongLater));
+        let Some((date, wrong)) = found else { return Ok(()) };
+        let price_yuan =
+            format_fen(registry_client::amount::parse_fen(&wrong.trade.price_yuan)? - 50);
+        let right = Deal::plain(Trade { price_yuan, ..wrong.trade.clone() });
+        self.fees.count(date, &wrong, -1)?;
+        self.fees.count(date, &right, 1)?;
+        let (date, trade) = (date.to_string(), Some(right.trade.clone()));
+        let order = TradeCorrection { date, trade, document: DOCUMENT.into() };
+        self.registry.decide(Command::TradeCorrection(order)).await?;
+        self.exchange.reverse(&wrong)?;
+        self.exchange.book(&right)
     }
 
     async fn reverse_trade(&mut self, deal: &Deal) -> Result<()> {
@@ -180,6 +259,7 @@ impl World {
         let answer =
             ResolveObjectionRequest { date: date(), account_id, resolution, ..Default::default() };
         officer.resolve_objection(answer).await?;
+        self.fees.count(self.today, deal, -1)?;
         self.exchange.reverse(deal)
     }
 }

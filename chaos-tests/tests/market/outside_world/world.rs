@@ -12,9 +12,10 @@ use time::{Date, Duration, Weekday};
 
 use super::bank::{Amounts, BANKS, Bank, Entry, Owner, Purpose};
 use super::exchange::Exchange;
+use super::fees::Fees;
 use super::incidents::{Incident, Incidents};
 use super::loans::Loans;
-use super::registry::{FIRMS, FIRST_DATE, OPENING_TONNES, Registry, ensure_refused};
+use super::registry::{DEFAULTER, FIRMS, FIRST_DATE, OPENING_TONNES, Registry};
 
 pub(super) struct World {
     pub(super) registry: Registry,
@@ -23,6 +24,13 @@ pub(super) struct World {
     banks: BTreeMap<u32, Bank>,
     pub(super) exchange: Exchange,
     pub(super) loans: Loans,
+    pub(super) fees: Fees,
+    /// The number and the amount of a payment that reaches bank 102 only on the next trading day.
+    pub(super) late_payment: Option<(String, i64)>,
+    /// Whether the exchange has left today's steps to the ledger.
+    pub(super) is_automatic: bool,
+    /// A trade of an earlier day whose price nobody has checked yet.
+    pub(super) unchecked: Option<(Date, super::exchange::Deal)>,
     /// The payments in suspense, each with the reference under which it is booked.
     pub(super) suspense: Vec<(Entry, String)>,
     /// For each bank, the withdrawal that its clerk confirmed by mistake, with the remedy.
@@ -32,21 +40,30 @@ pub(super) struct World {
 impl World {
     /// Runs a new market for a number of trading days, and audits it.
     pub(super) async fn run(incidents: Incidents, days: u64) -> Result<Incidents> {
-        let tonnes = (1..=FIRMS).map(|account| (account, OPENING_TONNES)).collect();
+        let tonnes =
+            (1..=FIRMS).map(|account| (account, OPENING_TONNES)).chain([(DEFAULTER, 0)]).collect();
         let mut world = Box::new(Self {
             registry: Box::pin(Registry::start()).await?,
             incidents,
             today: FIRST_DATE,
+            unchecked: None,
             banks: BANKS.map(|id| (id, Bank::new(id))).into(),
             exchange: Exchange { tonnes, due: Amounts::default() },
             loans: Loans::default(),
+            fees: Fees::default(),
+            late_payment: None,
+            is_automatic: false,
             suspense: Vec::new(),
             unpaid_withdrawals: BTreeMap::new(),
         });
         Box::pin(world.open_market()).await.context("opening the market")?;
+        let mut previous = FIRST_DATE;
         for day in 1..=days {
             let date = world.today;
-            Box::pin(world.run_day()).await.with_context(|| format!("day {day}, {date}"))?;
+            Box::pin(world.run_day(previous))
+                .await
+                .with_context(|| format!("day {day}, {date}"))?;
+            previous = date;
         }
         let audit = audit_node(world.registry.reads(), Consistency::Linearizable, None, |_, _| {});
         Box::pin(audit).await.context("the audit")?;
@@ -63,10 +80,15 @@ impl World {
     }
 
     /// Runs an open day, and opens the next day.
-    async fn run_day(&mut self) -> Result<()> {
+    async fn run_day(&mut self, previous: Date) -> Result<()> {
         let date = self.today;
+        if let Some((number, fen)) = self.late_payment.take() {
+            self.bank(BANKS[0]).enter(date, fen, Purpose::Settlement(number));
+        }
         Box::pin(self.make_payments()).await.context("payments")?;
         self.repay_reserve().await.context("repaying the reserve")?;
+        Box::pin(self.charge_fees(previous)).await.context("fees")?;
+        self.correct_earlier_price().await.context("correcting a price")?;
         let deals = Box::pin(self.trade()).await.context("trading")?;
         // All later transactions belong to the next day's instructions.
         let due = std::mem::take(&mut self.exchange.due);
@@ -74,7 +96,9 @@ impl World {
         self.open_repo().await.context("opening a repo")?;
         let is_left_open = self.incidents.occurs(Incident::FinalizationOmitted);
         if !is_left_open {
-            self.finalize(date).await?;
+            if !self.is_automatic {
+                self.finalize(date).await?;
+            }
             self.pledge().await.context("pledging")?;
         }
         let executed = self.execute_instructions().await?;
@@ -90,10 +114,6 @@ impl World {
         }
         self.compare_books(date).await?;
         ensure!(executed == due, "the banks executed {executed:?}, but the firms agreed {due:?}");
-        if is_left_open {
-            ensure_refused(self.open_day().await, "PREVIOUS_DAY_UNRESOLVED")?;
-            self.finalize(date).await?;
-        }
         self.open_day().await.context("opening the next day")
     }
 
@@ -122,13 +142,23 @@ impl World {
             let instructions =
                 self.registry.banks[&bank_id].reads().payment_instructions(request).await?;
             executed.add_all(&bank.execute(&instructions)?);
-            let fen = parse_signed_fen(&instructions.totals.interbank_yuan)?;
-            total_fen += fen;
-            if fen >= 3 && self.incidents.occurs(Incident::SettlementPaidInParts) {
-                bank.enter(self.today, fen / 3, Purpose::SettlementPart);
-                bank.enter(self.today, fen - fen / 3, Purpose::SettlementPart);
-            } else if fen != 0 {
-                bank.enter(self.today, fen, Purpose::Settlement);
+            for instruction in instructions.totals.instructions {
+                let (number, fen) =
+                    (instruction.instruction_number, parse_signed_fen(&instruction.amount_yuan)?);
+                total_fen += fen;
+                let can_be_late = fen > 0 && bank_id == BANKS[0] && self.late_payment.is_none();
+                if can_be_late && self.incidents.occurs(Incident::SettlementPaidLate) {
+                    self.late_payment = Some((number, fen));
+                } else if fen >= 3 && self.incidents.occurs(Incident::SettlementPaidInParts) {
+                    bank.enter(self.today, fen / 3, Purpose::SettlementPart(None));
+                    bank.enter(
+                        self.today,
+                        fen - fen / 3,
+                        Purpose::SettlementPart(Some((number, fen))),
+                    );
+                } else {
+                    bank.enter(self.today, fen, Purpose::Settlement(number));
+                }
             }
         }
         ensure!(total_fen == 0, "the banks received {total_fen} fen more than they paid");
@@ -146,12 +176,16 @@ impl World {
             let is_reported =
                 ours.reported_as_of_date == date.to_string() && ours.reported_yuan == held;
             ensure!(is_reported, "the closing balance {held} is not reported: {ours:?}");
+            let late_fen =
+                self.late_payment.as_ref().filter(|_| id == BANKS[0]).map_or(0, |it| it.1);
             ensure!(
-                held == *expected,
-                "bank {id} holds {held}, but the registry expects {expected}"
+                format_fen(bank.balance_fen + late_fen) == *expected,
+                "bank {id} holds {held} and awaits {late_fen} fen, but the registry expects {expected}"
             );
-            ensure!(ours.difference_yuan == "0.00", "a false difference: {ours:?}");
+            ensure!(ours.difference_yuan == format_fen(-late_fen), "a false difference: {ours:?}");
+            ensure!(ours.open_instructions.len() == usize::from(late_fen > 0), "{ours:?}");
             outside.add_all(&bank.sub_ledgers);
+            inside.add(Owner::Fees(id), parse_signed_fen(&ours.fees_yuan)?);
             inside.add(Owner::Reserve(id), parse_signed_fen(&ours.reserve_yuan)?);
             inside.add(Owner::Proceeds(id), parse_signed_fen(&ours.proceeds_yuan)?);
             inside.add(Owner::Suspense(id), parse_signed_fen(&ours.suspense_yuan)?);
