@@ -34,6 +34,7 @@ topic! { bank_import:
     an_undated_booking_explains_only_one_credit
     only_the_bank_books_a_statement
     payments_are_booked_exactly_once
+    the_closing_balance_reveals_booked_money
 }
 
 topic! { carry_over:

@@ -53,6 +53,7 @@ pub enum ReviewReason {
     PossiblySettlement { day: Date },
     OutsidePeriod,
     PeriodReconciled { reported: Date },
+    ExceedsBalance,
 }
 
 impl Outcome {
@@ -174,8 +175,16 @@ impl ReviewReason {
                 sentence!(
                     "This may be a payment between banks for settlement day {day}, which is already \
                      counted. If `cash instructions` lists it, confirm it with `cash \
-                     confirm-instruction`. Only if it is new money, book it with `cash deposit` and \
-                     its --bank-reference."
+                     confirm-instruction`, and leave further parts out with --skip. Book a credit by \
+                     hand only if it is new money."
+                ),
+            ),
+            Self::ExceedsBalance => (
+                "EXCEEDS_BALANCE",
+                sentence!(
+                    "The books reach the bank's closing balance without this credit, so its money is \
+                     probably booked by hand or counted as a payment between banks. Check `events \
+                     list` and `cash instructions` before you book it."
                 ),
             ),
             Self::PeriodReconciled { reported } => (

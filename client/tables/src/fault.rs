@@ -384,7 +384,8 @@ impl Problem {
             }
             Self::AboveHeader => "move the row below the header, or remove it".to_owned(),
             Self::Currency => {
-                "make sure that all amounts are in yuan, and then remove this text".to_owned()
+                "use a file whose amounts are in yuan; remove this text only if it is wrong"
+                    .to_owned()
             }
             Self::DecimalComma => {
                 "write a point before decimals and use no commas, as in 21825.50".to_owned()

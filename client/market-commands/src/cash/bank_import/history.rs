@@ -144,7 +144,16 @@ impl History {
         if booking.is_reversed {
             item.outcome = Outcome::Review(ReviewReason::BookedAndReversed { event });
         } else if !fits(booking, item) {
-            item.outcome = Outcome::Review(ReviewReason::BookedDifferently { event });
+            // A confirmation is corrected by another confirmation, and has nothing to reverse.
+            let day = booking.instruction.as_ref().and_then(|(day, _)| parse_date(day).ok());
+            item.outcome = Outcome::Review(
+                match day
+                    .filter(|_| booking.latest_date() >= entry.date || booking.fen == entry.fen)
+                {
+                    Some(day) => ReviewReason::PossiblySettlement { day },
+                    None => ReviewReason::BookedDifferently { event },
+                },
+            );
         } else if self.may_be_of_another_day(booking, entry.date) {
             item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event });
         } else if booking.instruction.is_some() {

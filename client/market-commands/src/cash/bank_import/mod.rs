@@ -5,13 +5,14 @@
 //! 1. `file` reads each file into the types of `statement`, through `table` or `camt`.
 //! 2. `continuity` checks the balances, and `plan` decides what to do with each entry.
 //! 3. `history` compares the plan with the bank's events, which `journal` reads. `settlement`
-//!    compares it with the bank's payment instructions.
+//!    compares it with the bank's payment instructions, and `excess` with the closing balance.
 //! 4. `booking` sends the deposits and the closing balance.
 //!
 //! The ledger books a bank reference only once. That makes every write idempotent, so the command
 //! stores no progress and needs no stable request ids. See `docs/market/bank-statements.md`.
 
 mod booking;
+mod excess;
 mod history;
 mod journal;
 #[cfg(test)]
@@ -96,6 +97,11 @@ impl Import {
                 || matches!(outcome, Outcome::Review(ReviewReason::PeriodReconciled { .. }))
         });
         instructions.hold_similar(&mut items, history.agreed(), &is_continuous);
+        if let Some(closing) =
+            registry_bank_statements::continuity::closing_to_report(&statements, None)
+        {
+            excess::hold(&global.reads()?, bank, &mut items, closing).await?;
+        }
 
         let mut booker = Booker::new(global, bank, bank_account)?;
         for (index, number) in instructions.paid {

@@ -22,6 +22,8 @@ use super::journal::parse_date;
 /// Maximum delay between a settlement day and the banks' payment. It covers the longest public
 /// holiday, and a delivery that ends some days late.
 const PAYMENT_DELAY: Duration = Duration::days(14);
+/// How far the date of a confirmation by hand may be from the date in the statement.
+const DATE_ERROR: Duration = Duration::days(3);
 /// Words that make an entry doubtful. 结算 alone also names ordinary transfers.
 const SETTLEMENT_WORDS: [&str; 5] = ["SETTLEMENT", "清算", "交收", "结算款", "交易结算"];
 
@@ -83,11 +85,12 @@ impl Instructions {
                 }
                 // A confirmation by hand may have a wrong reference, or stand for several entries.
                 let numbered = day.totals.instructions.iter().filter_map(Unmatched::of);
-                unmatched.extend(
-                    numbered.filter(|it| {
-                        it.fen > 0 && it.paid.is_some_and(|paid| dates.contains(&paid))
-                    }),
-                );
+                unmatched.extend(numbered.filter(|it| {
+                    it.fen > 0
+                        && it.paid.is_some_and(|paid| {
+                            dates.iter().any(|date| (*date - paid).abs() <= DATE_ERROR)
+                        })
+                }));
                 if day.totals.instructions.is_empty() {
                     let fen = parse_signed_fen(&day.totals.interbank_yuan)?;
                     unmatched.push(Unmatched { number: String::new(), date, fen, paid: None });
@@ -132,15 +135,17 @@ impl Instructions {
                 && (it.paid, it.fen) == (Some(item.entry.date), item.entry.fen)
         };
         self.unmatched.retain(|it| !items.iter().any(|item| is_confirmed_by(it, item)));
+        let dates: BTreeSet<_> = items.iter().map(|item| item.entry.date).collect();
         let is_anonymous = |item: &Item<'_>| item.outcome.is_booking() && item.payee.is_empty();
         let anonymous_fen: i64 =
             items.iter().filter(|it| is_anonymous(it)).map(|it| it.entry.fen).sum();
         for item in items.iter_mut().filter(|item| is_new(&item.outcome)) {
             let (entry, text) = (item.entry, item.entry.texts.join(" ").to_uppercase());
             let earlier = || {
-                self.unmatched
-                    .iter()
-                    .filter(|it| (it.date..=it.paid.unwrap_or(Date::MAX)).contains(&entry.date))
+                self.unmatched.iter().filter(|it| {
+                    (it.date..=it.paid.map_or(Date::MAX, |paid| paid.saturating_add(DATE_ERROR)))
+                        .contains(&entry.date)
+                })
             };
             let is_awaited = |it: &&Unmatched| {
                 entry.date - it.date <= PAYMENT_DELAY
@@ -155,7 +160,11 @@ impl Instructions {
                     (date, fen) == (it.date, entry.fen)
                         && item.account.is_none_or(|named| named == account)
                 });
-                it.fen > 0 && (is_marked || is_receipt || (is_anonymous(item) && is_missing))
+                // The entry of a confirmation for another date may be in another import.
+                let is_open = it.paid.is_none_or(|paid| dates.contains(&paid));
+                it.fen > 0
+                    && (is_marked
+                        || (is_open && (is_receipt || (is_anonymous(item) && is_missing))))
             };
             let equal = earlier()
                 .find(|it| it.fen == entry.fen && (!it.number.is_empty() || is_awaited(it)));

@@ -89,7 +89,7 @@ pub enum DayCommand {
     Held(QueryDate),
     /// Retry held trades after a top-up (registry).
     RetryHeld(held::Numbers),
-    /// Fail held trades permanently after the top-up window has ended (registry).
+    /// Deliver, cover or fail held trades after the top-up window has ended (registry).
     ///
     /// A trade whose shortage the reserve can cover is delivered instead. A trade stays held if one
     /// of its parties still has time to top up. Only the remaining trades fail.
