@@ -117,7 +117,7 @@ const UNSPLIT_BATCH: &str = "This is the total of a batch, whose payments may al
 const OUTSIDE_PERIOD: &str = "The entry's date is outside the statement's period, or has not begun. Import the \
     statement of that date when the bank issues it.";
 const UNEXPLAINED_DEBIT: &str =
-    "No withdrawal or payout in the registry matches this debit. Ask the bank.";
+    "No withdrawal or payout in the registry matches this debit. The bank must refund a charge.";
 
 impl ReviewReason {
     /// Returns the reason code and its explanation. No explanation may suggest a booking without

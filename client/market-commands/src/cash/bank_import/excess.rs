@@ -13,13 +13,17 @@ use registry_client::ReadClient;
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::GetReconciliationRequest;
 
+use super::journal::Journal;
+
 /// Holds a credit, or all credits of one account, if their amount is the excess that booking every
-/// planned credit would cause.
+/// planned credit would cause. Also holds a credit that equals a booking under another reference,
+/// unless the closing balance shows that both payments exist.
 pub(super) async fn hold(
     reads: &ReadClient,
     bank_id: u32,
     items: &mut [Item<'_>],
     closing: DatedBalance,
+    journal: &Journal,
 ) -> Result<()> {
     let as_of_date = closing.date.to_string();
     let request =
@@ -41,7 +45,13 @@ pub(super) async fn hold(
     let planned_fen: i64 = by_account.values().sum();
     let excess_fen = books_fen + planned_fen + unexplained_fen - closing.fen;
     for item in items.iter_mut().filter(|item| is_planned(item)) {
-        if [item.entry.fen, by_account[&item.account], planned_fen].contains(&excess_fen) {
+        let twin = journal.with_amount(item.entry.fen).find(|booking| {
+            let is_in_doubt = excess_fen > 0 || booking.latest_date() > closing.date;
+            is_in_doubt && booking.account == item.account && booking.can_be_of(item.entry.date)
+        });
+        if let Some(booking) = twin {
+            item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event: booking.event });
+        } else if [item.entry.fen, by_account[&item.account], planned_fen].contains(&excess_fen) {
             item.outcome = Outcome::Review(ReviewReason::ExceedsBalance);
         }
     }

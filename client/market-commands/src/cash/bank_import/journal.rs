@@ -2,8 +2,8 @@
 //! share a reference or an amount with an imported entry are stored.
 //!
 //! No booking of an entry is older than the entry, so an import reads only the events of its own
-//! period. The ledger says which references were booked earlier. An import of new credits needs no
-//! events at all.
+//! period. The ledger says which references were booked earlier. A list of new credits without
+//! balances needs no events at all.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::RangeInclusive;

@@ -100,7 +100,8 @@ impl Import {
         if let Some(closing) =
             registry_bank_statements::continuity::closing_to_report(&statements, None)
         {
-            excess::hold(&global.reads()?, bank, &mut items, closing).await?;
+            history.journal.catch_up().await?;
+            excess::hold(&global.reads()?, bank, &mut items, closing, &history.journal).await?;
         }
 
         let mut booker = Booker::new(global, bank, bank_account)?;

@@ -136,6 +136,8 @@ impl Instructions {
         };
         self.unmatched.retain(|it| !items.iter().any(|item| is_confirmed_by(it, item)));
         let dates: BTreeSet<_> = items.iter().map(|item| item.entry.date).collect();
+        self.unmatched
+            .retain(|it| it.paid.is_none_or(|paid| dates.contains(&paid) || agreed < Some(paid)));
         let is_anonymous = |item: &Item<'_>| item.outcome.is_booking() && item.payee.is_empty();
         let anonymous_fen: i64 =
             items.iter().filter(|it| is_anonymous(it)).map(|it| it.entry.fen).sum();
