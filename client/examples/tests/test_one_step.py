@@ -14,7 +14,7 @@ FIGURES = EXAMPLES.parent.parent / "deploy/sample-days/figures.csv"
 PATIENCE_S = 60
 
 
-def load_published_day(cluster):
+def load_published_day(cluster: Cluster) -> Path:
     """Opens the firms' accounts, and returns the file of the day's trades."""
     cluster.offline("generate-population", "--firms", 100, "--out", "firms.csv")
     cluster.offline(
@@ -30,16 +30,18 @@ def load_published_day(cluster):
     return cluster.folder / "day.csv"
 
 
-def test_the_program_has_at_most_30_lines():
+def test_the_program_has_at_most_30_lines() -> None:
     assert len((EXAMPLES / "python/settle.py").read_text().splitlines()) <= 30
 
 
-def test_the_day_is_settled_once_whoever_is_killed_at_whichever_step(tmp_path):
+def test_the_day_is_settled_once_whoever_is_killed_at_whichever_step(
+    tmp_path: Path,
+) -> None:
     with Cluster(Path(os.environ["REGISTRY_PROGRAMS"]), tmp_path) as cluster:
         cluster.bootstrap()
         file = load_published_day(cluster)
 
-        def settle(nodes):
+        def settle(nodes: list[str]) -> list[str]:
             return example("python", "settle", ",".join(nodes), cluster.pki, DATE, file)
 
         for call in ("OpenNextDay", "SubmitTrades", "SubmitManifest", "SettleDay"):

@@ -159,6 +159,8 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
                 .and(columns(&header, &["province", "step", "year", "document", "row_count"]))
                 .and(columns(&approval, &["rows_sha256"]))
         }
+        Command::TradeCorrection(order) => columns(&order, &["date", "document"])
+            .and(crate::settlement::day::view::trade(&order.trade.unwrap_or_default())),
         Command::EarlierTotals(totals) => market_view::earlier_totals(&totals),
         Command::ParameterChange(change) => parameters::view::change(&change),
         Command::Allocation(order) => columns(

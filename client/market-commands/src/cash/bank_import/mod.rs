@@ -88,6 +88,18 @@ impl Import {
         let bank_account = self.bank_account(&statements, history.settlement_account.as_deref())?;
         let is_continuous = |of: &Statement| of.balances.is_some() && !self.accept_gap;
         let is_continuous: Vec<bool> = statements.iter().map(is_continuous).collect();
+        if let Some(known) = &history.settlement_account {
+            // Balances that continue from the bank's last report identify the account too.
+            let is_unidentified = |(of, is_continuous): &(&Statement, &bool)| {
+                of.shown_account().is_none() && !(**is_continuous && history.reported.is_some())
+            };
+            if let Some((of, _)) = statements.iter().zip(&is_continuous).find(is_unidentified) {
+                return Err(of.position.refuse(
+                    say!("nothing in the statement shows that it is for the settlement account {known}"),
+                    "export it with its account number, or with balances that continue from the last report",
+                ));
+            }
+        }
         let mut instructions = Instructions::read(&global.reads()?, bank, &items, &history).await?;
         // A payout of the same amount must not take a debit that names its instruction.
         instructions.identify(&mut items, |outcome| *outcome == Outcome::Debit);
