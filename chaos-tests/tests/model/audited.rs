@@ -334,7 +334,12 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
             let is_new = entry.request.as_ref().is_none_or(|it| ids.insert(it.id.clone()));
             let reverses =
                 matches!(entry.command, Command::Controls(ControlsCommand::Reverse { .. }));
-            if is_new && !reverses {
+            // A batch that the model takes for wrong can be right here, but only a platform may send it.
+            let is_denied = matches!(
+                entry.command,
+                Command::Inclusive(registry_ledger::InclusiveCommand::Credit(_))
+            ) && !entry.actor.starts_with("platform/");
+            if is_new && !reverses && !is_denied {
                 audited.play(entry);
             }
         }

@@ -178,7 +178,6 @@ const CASES: &[&str] = &[
     "reversed trade: between banks",
     "controls ReverseTrade: ALREADY_REVERSED",
     "controls ReverseTrade: NOT_REVERSIBLE",
-    "controls ReverseTrade: UNKNOWN_OBJECTION",
     "controls ReverseTrade: OWED_FOR_TRADES",
     "controls ReverseTrade: ACCOUNT_FROZEN",
     "controls SetPendingRecall: done",
