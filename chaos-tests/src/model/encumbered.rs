@@ -44,6 +44,7 @@ impl Model {
             value: Fen(i64::try_from(value).unwrap_or(i64::MAX)),
             loan_to_value_bp: rounded_up.and_then(|bp| u32::try_from(bp).ok()),
             ceiling: self.controls.ceilings.get(&contract.id).copied(),
+            cover: self.margin_cover(contract),
         }
     }
 

@@ -52,6 +52,11 @@ pub(super) struct Contract {
 }
 
 impl Contract {
+    pub(super) fn required_fen(&self) -> i128 {
+        (self.agreed_tonnes * i128::from(self.terms.warning_price.0))
+            .max(self.terms.principal.0.into())
+    }
+
     pub(super) fn offered(&self) -> bool {
         [PledgeState::Proposed, PledgeState::Accepted].contains(&self.state)
     }
@@ -463,8 +468,7 @@ impl Model {
     /// Compares a contract with a price, and makes or ends a margin call.
     pub(super) fn watch_at(&mut self, id: PledgeId, close: Price) {
         let Ok(contract) = self.contract(id) else { return };
-        let agreed = contract.agreed_tonnes * i128::from(contract.terms.warning_price.0);
-        let short = contract.tonnes * i128::from(close.0) < agreed;
+        let short = contract.tonnes * i128::from(close.0) < contract.required_fen();
         let cure_ends = LedgerTime(self.now.0 + contract.terms.cure_period_ms);
         match (contract.state, short) {
             (PledgeState::Active, true) => {

@@ -204,6 +204,7 @@ topic! { pledges:
     a_wrong_step_of_a_party_changes_nothing
     an_enforcement_ends_by_payment_or_by_release
     more_collateral_cures_a_margin_call
+    the_margin_call_follows_the_debt
     two_staff_members_decide_for_a_bank
 }
 

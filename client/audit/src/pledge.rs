@@ -129,9 +129,15 @@ impl Pledge {
     }
 
     /// Returns whether the collateral's value at `close_fen` is below the warning line. That line
-    /// is the quantity agreed in the contract times the warning price.
-    fn needs_more(&self, close_fen: i64) -> bool {
+    /// is the quantity agreed in the contract times the warning price. From version 17 of the
+    /// rules, the line is at least the principal.
+    fn needs_more(&self, close_fen: i64, books: &Books) -> bool {
         let worth = i128::from(self.tonnes) * i128::from(close_fen);
+        if books.rules_version >= crate::cluster::NO_MODES
+            && worth < i128::from(self.terms.principal_fen)
+        {
+            return true;
+        }
         worth < i128::from(self.agreed_tonnes) * i128::from(self.terms.warning_price_fen)
     }
 

@@ -166,9 +166,9 @@ pub use parameters::{
 };
 pub use pledge::{
     CURE_PERIOD_LIMIT_MS, DisclosureCommand, Insurance, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand,
-    PledgeFilter, PledgeOffer, PledgePage, PledgeProductCommand, PledgeRef, PledgeState,
-    PledgeTerms, PledgeView, SearchConsent, Substitution, SubstitutionOffer, UNDERTAKINGS_LIMIT,
-    UndertakingTerms, VerificationCode,
+    PledgeCover, PledgeFilter, PledgeOffer, PledgePage, PledgeProductCommand, PledgeRef,
+    PledgeState, PledgeTerms, PledgeView, SearchConsent, Substitution, SubstitutionOffer,
+    UNDERTAKINGS_LIMIT, UndertakingTerms, VerificationCode,
 };
 pub use pre_trade::{
     Asset, FeedPosition, FeedUpdate, InstrumentLimits, ORDERS_PER_ACCOUNT_LIMIT, OrderReservation,

@@ -1,6 +1,8 @@
 //! The prices against which pledges are checked.
 
-use registry_ledger::{Date, ParameterName, PledgeState, Price, Scope, TradeKind};
+use registry_ledger::{
+    Date, Fen, ParameterName, PledgeCover, PledgeState, Price, Quantity, Scope, TradeKind,
+};
 
 use crate::model::calendar::{beijing_day, day_number};
 use crate::model::day::volume;
@@ -46,4 +48,42 @@ impl Model {
         let (_, date, price) = latest?;
         (beijing_day(self.now) - day_number(*date) <= 10).then_some(*price)
     }
+}
+
+impl Model {
+    /// Finds the quantities by searching, with the conditions that adding and releasing must meet.
+    pub(in crate::model) fn margin_cover(&self, contract: &Contract) -> Option<PledgeCover> {
+        [PledgeState::Active, PledgeState::MarginCall].contains(&contract.state).then_some(())?;
+        let (close, close_date) = self.last_close(contract.instrument);
+        let latest = self.controls.margin_prices.iter().rfind(|it| it.0 == contract.instrument);
+        let (price_date, price) = latest.map_or((close_date, close), |it| (Some(it.1), it.2));
+        let (required, per_tonne) = (contract.required_fen(), i128::from(price.0));
+        let cure = least(|more| (contract.tonnes + more).saturating_mul(per_tonne) >= required);
+        let share = i128::from(close.0) * i128::from(contract.terms.loan_to_value_bp);
+        let kept = least(|left| {
+            left.saturating_mul(share) >= i128::from(contract.terms.principal.0) * 10_000
+        });
+        let is_free =
+            self.shown(contract).stays == 0 && self.fresh_close(contract.instrument).is_some();
+        let shown = |figure: i128| i64::try_from(figure.max(0)).unwrap_or(i64::MAX);
+        Some(PledgeCover {
+            price,
+            price_date: price_date?,
+            value: Fen(shown(contract.tonnes * per_tonne)),
+            required: Fen(shown(required)),
+            shortfall: Fen(shown(required - contract.tonnes * per_tonne)),
+            cure_quantity: Quantity(shown(cure)),
+            releasable: Quantity(if is_free { shown(contract.tonnes - kept) } else { 0 }),
+        })
+    }
+}
+
+/// Returns the least quantity that is enough.
+fn least(is_enough: impl Fn(i128) -> bool) -> i128 {
+    let (mut low, mut high) = (0, 1_i128 << 80);
+    while low < high {
+        let middle = low.midpoint(high);
+        if is_enough(middle) { high = middle } else { low = middle + 1 }
+    }
+    low
 }

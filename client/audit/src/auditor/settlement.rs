@@ -100,7 +100,7 @@ impl Auditor {
                     self.books.close(*date, *instrument, *close_fen)?;
                 }
                 if !self.is_strict(event) {
-                    step.follows.extend(self.pledges.watched(closes));
+                    step.follows.extend(self.pledges.watched(closes, &self.books));
                 }
             }
             EventKind::DayCleared { date, clearing_sha256 } => {

@@ -38,7 +38,7 @@ impl Auditor {
         };
         same("margin prices", listed(*final_day, expected), listed(date, prices))?;
         self.books.margin_prices.extend(prices.iter().map(|(of, fen)| (*of, (date, *fen))));
-        Ok(self.pledges.watched(prices))
+        Ok(self.pledges.watched(prices, &self.books))
     }
 }
 

@@ -21,11 +21,11 @@ pub(super) struct Lines {
 
 impl Pledges {
     /// Returns the margin calls and cures that a day's closes or margin prices require.
-    pub(crate) fn watched(&self, prices: &[(Instrument, i64)]) -> Vec<Awaited> {
+    pub(crate) fn watched(&self, prices: &[(Instrument, i64)], books: &Books) -> Vec<Awaited> {
         let demanded = |pledge: &Pledge| {
             let (_, fen) =
                 prices.iter().find(|(instrument, _)| *instrument == pledge.instrument)?;
-            margin_at(pledge, *fen)
+            margin_at(pledge, *fen, books)
         };
         self.all.iter().filter_map(demanded).collect()
     }
@@ -47,11 +47,11 @@ pub(super) fn margin(pledge: &Pledge, books: &Books) -> Vec<Awaited> {
             (is_recent || pledge.stage == Stage::MarginCall).then_some(*fen)
         }
     };
-    price_fen.and_then(|fen| margin_at(pledge, fen)).into_iter().collect()
+    price_fen.and_then(|fen| margin_at(pledge, fen, books)).into_iter().collect()
 }
 
-fn margin_at(pledge: &Pledge, price_fen: i64) -> Option<Awaited> {
-    let called = pledge.needs_more(price_fen);
+fn margin_at(pledge: &Pledge, price_fen: i64, books: &Books) -> Option<Awaited> {
+    let called = pledge.needs_more(price_fen, books);
     matches!((pledge.stage, called), (Stage::Active, true) | (Stage::MarginCall, false))
         .then_some(Awaited::Margin { pledge: pledge.parties.pledge, called })
 }

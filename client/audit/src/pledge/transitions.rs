@@ -141,7 +141,7 @@ impl Pledges {
                 at_watched_price(books, pledge.instrument, *price_fen, *date)?;
                 holds(
                     "whether the collateral's value is below the warning line",
-                    pledge.needs_more(*price_fen),
+                    pledge.needs_more(*price_fen, books),
                 )?;
                 let ends = now_ms.saturating_add(pledge.terms.cure_period_ms);
                 same("deadline to cure the margin call, in ms", ends, *cure_deadline_ms)?;
@@ -153,7 +153,7 @@ impl Pledges {
                 at_watched_price(books, pledge.instrument, *price_fen, *date)?;
                 holds(
                     "whether the collateral's value is back at or above the warning line",
-                    !pledge.needs_more(*price_fen),
+                    !pledge.needs_more(*price_fen, books),
                 )?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Active, None);
                 must_post(event, &[])?;

@@ -65,7 +65,7 @@ fn encumbered() -> Held {
         price_date: "2021-12-16".to_owned(),
         value_yuan: value_yuan.to_owned(),
         loan_to_value_bp,
-        max_secured_yuan: String::new(),
+        ..Default::default()
     };
     // 1,000.00 of 4,310.00 yuan are 23.201… %.
     let pledges = [

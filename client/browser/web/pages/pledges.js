@@ -32,14 +32,9 @@ export function Page({ chosen: { pledge }, now }) {
     <${Pledges} chosen=${pledge} />`;
 }
 
-/**
- * Returns the collateral's value at the margin price, and the warning line, in fen. The line depends on the
- * contract's quantity, so added collateral moves a pledge away from it.
- * @param {Row} pledge
- */
-function valueAndLine({ margin_price_yuan: price, warning_price_yuan: warning, quantity_tco2e: held, contract_quantity_tco2e: agreed }) {
-  if (!price || !warning) return { value: 0n, line: 0n };
-  return { value: BigInt(held) * fen(price), line: BigInt(agreed) * fen(warning) };
+/** Returns the collateral's value at the margin price, and the value that it must have, in fen. @param {Row} pledge */
+function valueAndLine({ margin_value_yuan: value, required_yuan: line }) {
+  return line ? { value: fen(value), line: fen(line) } : { value: 0n, line: 0n };
 }
 
 /** Sorts pledges by the ratio of their value to the warning line, lowest first. @param {Row[]} pledges */

@@ -1,7 +1,6 @@
 //! Pledges: offers, activation, substitute collateral, margin calls, defaults and maturity.
 
 use anyhow::Result;
-use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::event::What;
 use registry_client::proto::event_filter::About;
 use registry_client::proto::{
@@ -193,12 +192,10 @@ impl OpenPledge {
 
     fn margin_call(&self, list: List) -> Item {
         let (id, tonnes, instrument, _) = self.facts();
-        let (due, worth) = (self.pledge.cure_deadline_ms, grouped(&self.value.value_yuan));
-        let warning_fen = parse_fen(&self.terms.warning_price_yuan).unwrap_or_default();
-        let required_fen = self.pledge.contract_quantity_tco2e.saturating_mul(warning_fen);
-        let (required, time) = (grouped(format_fen(required_fen)), moment(due));
-        let worth_fen = parse_fen(&self.value.value_yuan).unwrap_or_default();
-        let missing = grouped(format_fen(required_fen.saturating_sub(worth_fen).max(0)));
+        let (due, cover) =
+            (self.pledge.cure_deadline_ms, self.value.cover.clone().unwrap_or_default());
+        let (worth, required) = (grouped(&cover.margin_value_yuan), grouped(&cover.required_yuan));
+        let (missing, time) = (grouped(&cover.shortfall_yuan), moment(due));
         let item = self.item(list, "margin_call", move |firm, bank| {
             sentence!(
                 "{firm} must meet the margin call on pledge {id} to {bank} by {time}, because the \
@@ -208,20 +205,12 @@ impl OpenPledge {
         });
         let action = match self.is_bank() {
             true => (due <= self.now_ms).then(|| self.action("default")),
-            false => Some(match self.missing_tonnes(required_fen) {
-                Some(tonnes) => self.action("add").flag("quantity", tonnes),
-                None => self.action("add"),
-            }),
+            false if cover.cure_tco2e > 0 => {
+                Some(self.action("add").flag("quantity", cover.cure_tco2e))
+            }
+            false => Some(self.action("add")),
         };
         item.due(due).with_actions(action)
-    }
-
-    /// Returns the quantity to add so that the collateral is worth `required_fen` at the last close.
-    /// For example, 70,000 yuan at 56.00 yuan need 1,250 t, so a pledge of 1,000 t needs 250 t more.
-    fn missing_tonnes(&self, required_fen: i64) -> Option<i64> {
-        let price_fen = parse_fen(&self.value.price_yuan).ok().filter(|price| *price > 0)?;
-        let needed = required_fen.checked_add(price_fen - 1)? / price_fen;
-        Some(needed - self.pledge.quantity_tco2e).filter(|missing| *missing > 0)
     }
 
     fn default(&self) -> Item {

@@ -148,6 +148,16 @@ impl Verify {
             _ => page.one(record),
         };
         let page = page.one(view::terms(&found.terms.unwrap_or_default()));
+        let page = match reply.value.as_ref().and_then(|value| value.cover.as_ref()) {
+            Some(cover) => {
+                let price =
+                    Record::default().with("margin_price_yuan", cover.margin_price_yuan.as_str());
+                page.one(
+                    Record::default().followed_by(price.and(view::cover(reply.value.as_ref()))),
+                )
+            }
+            None => page,
+        };
         let page = match &found.substitution {
             Some(offer) => page.one(view::substitution(offer)),
             None => page,
@@ -187,6 +197,7 @@ impl List {
                 .with_detail("disposal_price_yuan", terms.disposal_price_yuan)
                 .with_detail("contract_quantity_tco2e", of.contract_quantity_tco2e.to_string())
                 .with_detail("margin_price_yuan", margin_price.to_owned())
+                .followed_by(view::cover(found.value.as_ref()).narrowed_to(&[]))
         };
         Ok(Page::default()
             .list("pledges", &reply.pledges, shown)

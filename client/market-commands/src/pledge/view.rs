@@ -87,6 +87,15 @@ const NARROW: [&str; 7] = [
     "offer_expires_at_ms",
 ];
 
+const COVER: [&str; 6] = [
+    "margin_price_date",
+    "margin_value_yuan",
+    "required_yuan",
+    "shortfall_yuan",
+    "cure_tco2e",
+    "releasable_tco2e",
+];
+
 pub(crate) fn pledge(pledge: &Pledge, value: Option<&PledgeValue>) -> Record {
     let value = value.cloned().unwrap_or_default();
     let principal = pledge.terms.as_ref().map(|terms| terms.principal_yuan.clone());
@@ -136,6 +145,15 @@ pub(crate) fn at_node(endpoint: &str, found: &VerifyPledgeReply, error: String) 
         .with("status", status)
         .with("quantity_tco2e", tonnes)
         .with("error", error)
+}
+
+/// Returns the figures of the comparison that makes margin calls. They are empty unless the pledge
+/// is active or has a margin call, and the caller may see the loan.
+pub(crate) fn cover(value: Option<&PledgeValue>) -> Record {
+    let Some(cover) = value.and_then(|value| value.cover.as_ref()) else {
+        return COVER.iter().fold(Record::default(), |record, key| record.with(*key, Value::Null));
+    };
+    columns(cover, &COVER)
 }
 
 /// Returns the expiry time of an offer, or null if the offer is no longer open.

@@ -109,9 +109,14 @@ impl<T: Evictable> Entries<T> {
     /// # Panics
     /// Panics if the entry is evicted.
     pub(crate) fn get_open(&self, number: u64) -> Option<&T> {
-        let entry = self.in_memory.get(&number).map(|entry| &**entry);
+        let entry = self.get_in_memory(number);
         assert!(entry.is_some() || self.handle(number).is_none(), "entry {number} is evicted");
         entry
+    }
+
+    /// Returns an entry if it is in memory, as every open entry is.
+    pub(crate) fn get_in_memory(&self, number: u64) -> Option<&T> {
+        self.in_memory.get(&number).map(|entry| &**entry)
     }
 
     fn handle(&self, number: u64) -> Option<Handle<T>> {

@@ -1,9 +1,9 @@
-//! The value of a pledge at the last settled price.
+//! The value of a pledge at the last settled price, and its cover at the margin price.
 
 use crate::calendar::{beijing_day_number, day_number};
 use crate::instrument::Instrument;
 use crate::ledger::Ledger;
-use crate::pledge::state::{Pledge, PledgeTerms};
+use crate::pledge::state::{Pledge, PledgeState, PledgeTerms};
 use crate::replay::OldRule;
 use crate::types::{Date, DayState, Fen, PledgeId, Price, Quantity};
 
@@ -29,6 +29,25 @@ pub struct PledgeView {
     pub loan_to_value_bp: Option<u32>,
     /// The maximum secured amount, if the pledge has one.
     pub ceiling: Option<Fen>,
+    /// The cover of a pledge that is active or has a margin call.
+    pub cover: Option<PledgeCover>,
+}
+
+/// The comparison that makes and ends margin calls. A figure that does not fit is `i64::MAX`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PledgeCover {
+    /// The latest margin price, or the last close if there is no margin price.
+    pub price: Price,
+    pub price_date: Date,
+    /// The collateral's value at `price`.
+    pub value: Fen,
+    /// The value below which the pledge gets a margin call.
+    pub required: Fen,
+    pub shortfall: Fen,
+    /// The least quantity to add that removes the shortfall.
+    pub cure_quantity: Quantity,
+    /// The largest partial release that the ledger accepts now.
+    pub releasable: Quantity,
 }
 
 impl Ledger {
@@ -43,7 +62,54 @@ impl Ledger {
     pub fn view_pledge(&self, pledge: &Pledge) -> Option<PledgeView> {
         let instrument = self.all_instruments().get(&pledge.instrument)?;
         let close = (instrument.last_close, instrument.last_close_date);
-        Some(PledgeView::new(pledge.clone(), close, self.pledge_ceiling(pledge.id)))
+        Some(PledgeView::new(
+            pledge.clone(),
+            close,
+            self.pledge_ceiling(pledge.id),
+            self.pledge_cover(pledge),
+        ))
+    }
+
+    pub(super) fn pledge_cover(&self, pledge: &Pledge) -> Option<PledgeCover> {
+        if !matches!(pledge.state, PledgeState::Active | PledgeState::MarginCall) {
+            return None;
+        }
+        let known = self.all_instruments().get(&pledge.instrument)?;
+        let latest = self.pledge.margin_prices.get(&pledge.instrument).copied();
+        let (price_date, price) = latest.or(known.last_close_date.zip(Some(known.last_close)))?;
+        let (worth, required) = (value(pledge.quantity, price), self.required_value(pledge));
+        let shortfall = required.saturating_sub(worth).max(0);
+        let lent = i128::from(pledge.terms.principal.0).saturating_mul(WHOLE_BP);
+        let per_tonne =
+            i128::from(known.last_close.0).saturating_mul(pledge.terms.loan_to_value_bp.into());
+        let spare =
+            i128::from(pledge.quantity.0).saturating_sub(divide_up(lent, per_tonne)?).max(0);
+        let may_release = pledge.stays == 0 && self.has_fresh_close(known);
+        Some(PledgeCover {
+            price,
+            price_date,
+            value: Fen(capped(worth)),
+            required: Fen(capped(required)),
+            shortfall: Fen(capped(shortfall)),
+            cure_quantity: Quantity(capped(divide_up(shortfall, price.0.into())?)),
+            releasable: Quantity(if may_release { capped(spare) } else { 0 }),
+        })
+    }
+
+    /// Returns the value in fen that a pledge's collateral must have. A partial release lowers the
+    /// contract quantity, so the warning line alone could fall below the debt.
+    fn required_value(&self, pledge: &Pledge) -> i128 {
+        let line = value(pledge.contract_quantity, pledge.terms.warning_price);
+        if self.replays(OldRule::MarginCallsIgnoreDebt) {
+            line
+        } else {
+            line.max(pledge.terms.principal.0.into())
+        }
+    }
+
+    /// Returns whether a margin call is due at `price`.
+    pub(super) fn is_short_of_cover(&self, pledge: &Pledge, price: Price) -> bool {
+        value(pledge.quantity, price) < self.required_value(pledge)
     }
 }
 
@@ -53,16 +119,30 @@ impl PledgeView {
         pledge: Pledge,
         (price, price_date): (Price, Option<Date>),
         ceiling: Option<Fen>,
+        cover: Option<PledgeCover>,
     ) -> Self {
         let value = value(pledge.quantity, price);
-        let loan_to_value_bp = i128::from(pledge.terms.principal.0)
-            .checked_mul(WHOLE_BP)
-            .and_then(|scaled| scaled.checked_add(value.checked_sub(1)?)?.checked_div(value))
-            .and_then(|bp| u32::try_from(bp).ok());
-        // A value that does not fit is shown as `i64::MAX`.
-        let value = Fen(i64::try_from(value).unwrap_or(i64::MAX));
-        Self { pledge, price, price_date, value, loan_to_value_bp, ceiling }
+        let lent = i128::from(pledge.terms.principal.0).saturating_mul(WHOLE_BP);
+        let loan_to_value_bp = divide_up(lent, value).and_then(|bp| u32::try_from(bp).ok());
+        Self {
+            pledge,
+            price,
+            price_date,
+            value: Fen(capped(value)),
+            loan_to_value_bp,
+            ceiling,
+            cover,
+        }
     }
+}
+
+fn capped(figure: i128) -> i64 {
+    i64::try_from(figure).unwrap_or(i64::MAX)
+}
+
+/// Divides two figures that are not negative, and rounds up. Returns `None` if the divisor is zero.
+fn divide_up(dividend: i128, divisor: i128) -> Option<i128> {
+    dividend.checked_add(divisor.checked_sub(1)?)?.checked_div(divisor)
 }
 
 /// Returns the exact value in fen. The product of two 64-bit numbers always fits.
@@ -88,12 +168,6 @@ pub(super) fn covers_debt(
     let share = i128::from(terms.loan_to_value_bp);
     // If the product overflows, it is larger than any principal, so the loan is covered.
     value(quantity, price).checked_mul(share).is_none_or(|allowed| lent <= allowed)
-}
-
-/// Returns whether a margin call is due at `price`. That is so if the pledged allowances are worth
-/// less than the contract's quantity would be at the warning price.
-pub(super) fn is_below_warning_line(pledge: &Pledge, price: Price) -> bool {
-    value(pledge.quantity, price) < value(pledge.contract_quantity, pledge.terms.warning_price)
 }
 
 impl Ledger {

@@ -165,9 +165,7 @@ impl Ledger {
         }
         self.change_pledge(id, |pledge| {
             pledge.quantity = left;
-            // A margin call is made when the collateral is worth less than `contract_quantity`
-            // times the warning price. Cap `contract_quantity` at the remaining collateral, so that
-            // releasing collateral also lowers this threshold.
+            // Releasing collateral also lowers the warning line, but never below the principal.
             pledge.contract_quantity = pledge.contract_quantity.min(left);
             if left == Quantity(0) {
                 pledge.state = PledgeState::Released;

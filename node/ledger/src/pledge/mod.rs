@@ -35,7 +35,7 @@ pub use self::events::PledgeEvent;
 pub(crate) use self::tables::{PledgeTables, record};
 
 pub use command::{PledgeCommand, PledgeOffer, SubstitutionOffer};
-pub use cover::PledgeView;
+pub use cover::{PledgeCover, PledgeView};
 pub use disclosure::{DisclosureCommand, SearchConsent};
 pub use insurance::Insurance;
 pub use offer::{CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::cover::PledgeView;
+use super::cover::{PledgeCover, PledgeView};
 use super::state::{Pledge, PledgeFilter, PledgeRef};
 use crate::encoding::codec::CorruptRecord;
 use crate::eviction::EntryPage;
@@ -17,6 +17,7 @@ pub struct PledgePage {
     /// Each instrument's last settled close, with its date.
     closes: BTreeMap<InstrumentCode, (Price, Option<Date>)>,
     ceilings: BTreeMap<PledgeId, Fen>,
+    covers: BTreeMap<PledgeId, PledgeCover>,
 }
 
 impl PledgePage {
@@ -34,7 +35,8 @@ impl PledgePage {
         let view = |pledge: Pledge| {
             let close = *self.closes.get(&pledge.instrument)?;
             let ceiling = self.ceilings.get(&pledge.id).copied();
-            Some(PledgeView::new(pledge, close, ceiling))
+            let cover = self.covers.get(&pledge.id).copied();
+            Some(PledgeView::new(pledge, close, ceiling, cover))
         };
         Ok(self.pledges.read()?.into_iter().filter_map(view).collect())
     }
@@ -63,10 +65,14 @@ impl Ledger {
     #[must_use]
     pub fn pledge_page(&self, ids: &[PledgeId]) -> PledgePage {
         let closes = self.all_instruments().iter();
+        let cover = |id: &PledgeId| {
+            Some((*id, self.pledge_cover(self.pledge.pledges.entries.get_in_memory(id.0)?)?))
+        };
         PledgePage {
             pledges: self.pledge.pledges.entries.page(ids.iter().map(|id| id.0)),
             closes: closes.map(|(code, it)| (*code, (it.last_close, it.last_close_date))).collect(),
             ceilings: ids.iter().filter_map(|id| Some((*id, self.pledge_ceiling(*id)?))).collect(),
+            covers: ids.iter().filter_map(cover).collect(),
         }
     }
 

@@ -29,7 +29,7 @@ pub enum PledgeState {
     /// Active, and valid in both cities.
     Active,
     /// Active, with an open margin call, because the collateral is worth less than the contract's
-    /// quantity times its warning price.
+    /// quantity times its warning price, or less than the principal.
     MarginCall,
     /// The pledgee has declared a default.
     Defaulted,

@@ -3,7 +3,6 @@
 
 use super::{PledgeEvent, record};
 use crate::ledger::Ledger;
-use crate::pledge::cover::is_below_warning_line;
 use crate::pledge::state::PledgeState;
 use crate::types::{Date, InstrumentCode, LedgerTime, PledgeId, Price};
 
@@ -13,8 +12,8 @@ impl Ledger {
         let moved = |pledge: &&crate::pledge::Pledge| {
             let close = closes.iter().find(|(code, _)| *code == pledge.instrument);
             close.is_some_and(|(_, close)| match pledge.state {
-                PledgeState::Active => is_below_warning_line(pledge, *close),
-                PledgeState::MarginCall => !is_below_warning_line(pledge, *close),
+                PledgeState::Active => self.is_short_of_cover(pledge, *close),
+                PledgeState::MarginCall => !self.is_short_of_cover(pledge, *close),
                 PledgeState::Proposed
                 | PledgeState::Accepted
                 | PledgeState::Defaulted
@@ -51,7 +50,7 @@ impl Ledger {
     fn watch_pledge(&mut self, id: PledgeId, price: Price, date: Date) {
         let Some(watched) = self.pledge(id) else { return self.report_missing(id) };
         let pledge = watched.to_ref();
-        match (watched.state, is_below_warning_line(&watched, price)) {
+        match (watched.state, self.is_short_of_cover(&watched, price)) {
             (PledgeState::Active, true) => {
                 let cure_ms = watched.terms.cure_period_ms;
                 let cure_deadline = LedgerTime(self.now().0.saturating_add(cure_ms));

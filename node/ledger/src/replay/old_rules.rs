@@ -257,6 +257,8 @@ old_rules! {
         FutureEmissions,
         /// An identity that had a signing key could omit the signature.
         KeysAreOptional,
+        /// A loan got no margin call while its collateral was above the warning line but below the debt.
+        MarginCallsIgnoreDebt,
         /// A payment between banks had no number, and leading zeros made a bank reference new.
         PaymentsAreUnnumbered,
         /// A bank's named staff could give up security without a colleague.

@@ -3,7 +3,8 @@
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::{
     AccountId, FreePosition, Freeze, FreezeId, FreezeTarget, InstrumentCode, Ledger, LedgerTime,
-    Pledge, PledgeId, PledgeRef, PledgeState, PledgeTerms, PledgeView, Quantity, Substitution,
+    Pledge, PledgeCover, PledgeId, PledgeRef, PledgeState, PledgeTerms, PledgeView, Quantity,
+    Substitution,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::freeze_target::Target;
@@ -55,6 +56,7 @@ pub(in crate::services) fn value(view: &PledgeView) -> proto::PledgeValue {
             value_yuan: format_yuan(registry_ledger::Fen(price.0 * view.pledge.quantity.0)),
             loan_to_value_bp: view.loan_to_value_bp.unwrap_or(0),
             max_secured_yuan: view.ceiling.map(format_yuan).unwrap_or_default(),
+            cover: view.cover.as_ref().map(cover),
         };
     }
     proto::PledgeValue {
@@ -63,6 +65,19 @@ pub(in crate::services) fn value(view: &PledgeView) -> proto::PledgeValue {
         value_yuan: format_yuan(view.value),
         loan_to_value_bp: view.loan_to_value_bp.unwrap_or(0),
         max_secured_yuan: view.ceiling.map(format_yuan).unwrap_or_default(),
+        cover: view.cover.as_ref().map(cover),
+    }
+}
+
+fn cover(cover: &PledgeCover) -> proto::PledgeCover {
+    proto::PledgeCover {
+        margin_price_yuan: format_price(cover.price),
+        margin_price_date: cover.price_date.to_string(),
+        margin_value_yuan: format_yuan(cover.value),
+        required_yuan: format_yuan(cover.required),
+        shortfall_yuan: format_yuan(cover.shortfall),
+        cure_tco2e: cover.cure_quantity.0,
+        releasable_tco2e: cover.releasable.0,
     }
 }
 

@@ -91,11 +91,11 @@ impl Loan {
         let has_low_claim =
             is_in_default && is_low_claim(&pledge.claim_yuan, &terms.principal_yuan);
         // The line is a value, not a price, so added collateral moves a loan away from the line.
-        let line_fen =
-            multiply(pledge.contract_quantity_tco2e, parse_fen(&terms.warning_price_yuan)?)?;
+        let line_fen = value.cover.map(|cover| parse_fen(&cover.required_yuan)).transpose()?;
         let tonnes = pledge.quantity_tco2e;
-        let margin = (!is_in_default && margin_price.fen > 0)
-            .then(|| Margin::new(tonnes, line_fen, margin_price.fen, fall))
+        let margin = line_fen
+            .filter(|_| !is_in_default && margin_price.fen > 0)
+            .map(|line_fen| Margin::new(tonnes, line_fen, margin_price.fen, fall))
             .transpose()?;
         let value_fen = multiply(tonnes, close.fen)?;
         let fallen_value_fen = multiply(tonnes, fall.apply(close.fen)?)?;

@@ -34,6 +34,10 @@ fn reply(status: PledgeStatus, tonnes: i64, price_date: &str) -> ListPledgesRepl
     let value = PledgeValue {
         price_yuan: "80.00".into(),
         price_date: price_date.into(),
+        cover: Some(registry_client::proto::PledgeCover {
+            required_yuan: "60000.00".into(),
+            ..Default::default()
+        }),
         ..Default::default()
     };
     ListPledgesReply {
