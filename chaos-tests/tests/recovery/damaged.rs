@@ -226,6 +226,29 @@ async fn a_running_node_whose_files_are_deleted_is_refilled_in_its_process() -> 
     writer.stop().await.context("the probe").map(drop)
 }
 
+/// The writes make the node take a snapshot, which fails before the node looks for its files.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_whose_write_meets_a_deleted_folder_is_refilled_in_its_process() -> Result<()> {
+    let (cluster, [damaged, _]) = three_nodes("deleted-under-load").await?;
+    for (count, folder) in (1..).zip(["", "ledger"]) {
+        let writer = probe(&cluster, &cluster.config(damaged)?.node.city)?;
+        assert!(writer.more(3, DEADLINE).await);
+        // A deletion file by file would fail when the node adds a file meanwhile.
+        let bin = cluster.plan().work_dir().join(format!("deleted-{count}"));
+        fs::rename(cluster.data_dir(damaged)?.join(folder), bin)?;
+        assert!(writer.more(20, DEADLINE).await);
+        let written = writer.stop().await.context("the probe")?;
+        let refilled = eventually("the refill", DEADLINE, || async {
+            let refills = cluster.log(damaged)?.matches("the damaged data was replaced").count();
+            Ok((refills == count).then_some(()))
+        });
+        cluster.with_logs(refilled.await)?;
+        cluster.agreed_state(DEADLINE).await?;
+        cluster.has_everything_of(&written).await?;
+    }
+    Ok(())
+}
+
 /// Damages the ledgers of some of Wuhan's nodes after Shanghai is lost, and fails over.
 async fn fail_over_with_damaged_ledgers(name: &str, ids: &[u64], is_noticed: bool) -> Result<()> {
     let mut cluster = start(name, &[]).await?;

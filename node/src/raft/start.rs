@@ -343,11 +343,13 @@ impl Running {
     async fn consensus_failure(&self) -> anyhow::Error {
         let mut metrics = self.consensus.raft().metrics();
         loop {
-            if let Err(fatal) = &metrics.borrow_watched().running_state {
-                let why = stopped(&self.consensus.inner.applied);
-                return why.unwrap_or_else(|| {
-                    anyhow::anyhow!(text!("Raft has stopped on this node: {fatal}"))
-                });
+            let fatal = metrics.borrow_watched().running_state.clone().err();
+            if let Some(fatal) = fatal {
+                if let Some(why) = stopped(&self.consensus.inner.applied) {
+                    return why;
+                }
+                self.consensus.wait_for_refill_of_missing_files().await;
+                return anyhow::anyhow!(text!("Raft has stopped on this node: {fatal}"));
             }
             if metrics.changed().await.is_err() {
                 return anyhow::anyhow!("Raft has stopped on this node");

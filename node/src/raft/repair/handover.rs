@@ -2,11 +2,13 @@
 //!
 //! Such a node still has all of its data in memory or in intact files, and it may be needed for a
 //! quorum. It therefore keeps running until a repair is possible and the other voters can commit
-//! without it. Several damaged nodes go one at a time, in the order of their ids. Only a node whose
-//! log was deleted leaves at once, because its acknowledgements are no longer true.
+//! without it. Several damaged nodes go one at a time, in the order of their ids. A node whose log
+//! was deleted leaves at once, because its acknowledgements are no longer true. So does a node whose
+//! Raft has stopped.
 
 use std::time::Duration;
 
+use openraft::async_runtime::WatchReceiver as _;
 use registry_proto::peer::replica_state::Condition;
 use tokio::time::{sleep, timeout};
 
@@ -21,6 +23,7 @@ use crate::storage::repair::RepairFolders;
 use crate::storage::scrub::{FileKind, Presence, Scope};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const RESTART_TIMEOUT: Duration = Duration::from_secs(30);
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Waits for damage that needs a refill, and then for the moment to restart the node.
@@ -42,7 +45,11 @@ pub(super) async fn run(consensus: Consensus) {
             continue;
         };
         let intact_log = (!damage.kind.is_part_of_log()).then(|| consensus.log_end());
-        if presence == Presence::LogDeleted || consensus.enter_missed_epoch(intact_log) {
+        let has_stopped = consensus.raft().metrics().borrow_watched().running_state.is_err();
+        if presence == Presence::LogDeleted
+            || has_stopped
+            || consensus.enter_missed_epoch(intact_log)
+        {
             return consensus.close_for(Closed::Repair(damage));
         }
         let delay = check(&consensus, damage.kind).await.err();
@@ -55,6 +62,18 @@ pub(super) async fn run(consensus: Consensus) {
         if was_ready {
             // If the transfer fails, the other nodes elect a leader after the restart.
             let _ = timeout(STEP_DOWN_TIMEOUT, consensus.step_down(|_| true)).await;
+        }
+    }
+}
+
+impl Consensus {
+    /// Delays the exit of a node whose files are missing, so that `run` restarts it instead. A write
+    /// to a deleted folder can stop Raft before `run` has noticed the deletion.
+    pub(in crate::raft) async fn wait_for_refill_of_missing_files(&self) {
+        if !self.is_repairing()
+            && Presence::of(&self.inner.config.node.data_dir) != Presence::Complete
+        {
+            sleep(RESTART_TIMEOUT).await;
         }
     }
 }
