@@ -32,9 +32,16 @@ export function Page({ chosen: { pledge }, now }) {
     <${Pledges} chosen=${pledge} />`;
 }
 
-/** Returns the collateral's value at the margin price, and the value that it must have, in fen. @param {Row} pledge */
-function valueAndLine({ margin_value_yuan: value, required_yuan: line }) {
-  return line ? { value: fen(value), line: fen(line) } : { value: 0n, line: 0n };
+/**
+ * Returns the collateral's value at the margin price, and the value that it must have, in fen. The ledger
+ * computes them only for an active pledge, so an offer is compared with its contract's warning line.
+ * @param {Row} pledge
+ */
+function valueAndLine(pledge) {
+  if (pledge.required_yuan) return { value: fen(pledge.margin_value_yuan), line: fen(pledge.required_yuan) };
+  const { margin_price_yuan: price, warning_price_yuan: warning, quantity_tco2e: held, contract_quantity_tco2e: agreed } = pledge;
+  if (!price || !warning) return { value: 0n, line: 0n };
+  return { value: BigInt(held) * fen(price), line: BigInt(agreed) * fen(warning) };
 }
 
 /** Sorts pledges by the ratio of their value to the warning line, lowest first. @param {Row[]} pledges */
