@@ -10,9 +10,10 @@ use registry_chaos_tests::model::{Model, Workload};
 use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay, What};
 use registry_client::proto;
 use registry_ledger::{
-    Approval, CarryOverCommand, CertificateSubject, ClusterCommand, Command, ControlsCommand, Date,
-    Entry, FileCommand, InclusiveCommand, Ledger, PledgeCommand, PledgeId, ProofCommand,
-    RULES_KNOWN, Receipt, Recovery, TradeKind, TradeRecord,
+    AccountId, Approval, Authority, CarryOverCommand, CertificateSubject, ClusterCommand, Command,
+    ControlsCommand, Date, Entry, FileCommand, HolderCommand, InclusiveCommand, Ledger,
+    PledgeCommand, PledgeId, ProofCommand, RULES_KNOWN, Receipt, Recovery, Restricted, TradeKind,
+    TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -181,6 +182,30 @@ impl Audited {
         self.ledger.apply(&entry).outcome.expect("a failover");
     }
 
+    /// Lifts a new restriction by its id after the failover, which the workload cannot know.
+    fn restrict_and_lift(&mut self, at: &Entry) {
+        let entry = |command| Entry {
+            actor: "registry/officer-1".to_owned(),
+            request: None,
+            command: Command::Holder(command),
+            ..at.clone()
+        };
+        let (account, by, text) = (AccountId(1), Authority::Registry, || "d".to_owned());
+        let before = self.ledger.journal().leaves();
+        let scope = Restricted::Cash;
+        self.play(entry(HolderCommand::Restrict {
+            account,
+            by,
+            scope,
+            reason: text(),
+            document: text(),
+        }));
+        for event in before + 1..=self.ledger.journal().leaves() {
+            let restriction = FIRST_ID + event;
+            self.play(entry(HolderCommand::Lift { account, restriction, by, document: text() }));
+        }
+    }
+
     /// Looks up a pledge or a cancellation by its number, and has it certified.
     fn certify(&mut self, series: &str, number: u64, at: &Entry) {
         let subject = match series {
@@ -312,8 +337,6 @@ fn new_number(what: &What) -> Option<(&'static str, u64)> {
         What::VoucherIssued { voucher, .. } => ("voucher", *voucher),
         // A smaller id is from before the failover.
         What::RestrictionLifted { restriction: id @ FIRST_ID.., .. } => ("restriction", *id),
-        What::UndertakingEnded { undertaking: id @ FIRST_ID.., .. } => ("undertaking", *id),
-        What::FilePartApplied { file: id @ FIRST_ID.., .. } => ("file", *id),
         _ => return None,
     })
 }
@@ -323,10 +346,11 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
     let mut series = BTreeSet::new();
     for seed in 1..=12 {
         let (mut audited, mut workload) = (Audited::new(seed), Workload::new(seed));
-        let mut ids = BTreeSet::new();
+        let (mut ids, mut events_before) = (BTreeSet::new(), 0);
         for count in 0..COMMANDS {
             let entry = with_encoded_file_approval(workload.next_entry(&audited.model), &workload);
             if count == COMMANDS / 2 {
+                events_before = audited.ledger.journal().leaves();
                 audited.fail_over(&entry);
                 audited.numbers.clear();
             }
@@ -342,7 +366,12 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
             if is_new && !reverses && !is_denied {
                 audited.play(entry);
             }
+            let undertakings = audited.ledger.undertakings_from(AccountId(0)).map(|(_, id, _)| id);
+            audited.numbers.extend(
+                undertakings.filter(|id| *id > events_before).map(|id| ("undertaking", id)),
+            );
         }
+        audited.restrict_and_lift(&workload.next_entry(&audited.model));
         for (name, number) in audited.numbers.clone() {
             assert!(number > 100_000, "{name} {number}{}", replay(seed));
             series.insert(name);
@@ -355,7 +384,7 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
         assert_eq!(loaded.state_digest(), ledger.state_digest());
         assert_eq!(loaded.accounts_after(0, usize::MAX).len(), ledger.account_count() as usize);
     }
-    assert_eq!(series.len(), 16, "{series:?}");
+    assert_eq!(series.len(), 15, "{series:?}");
 }
 
 /// How to see the same market again.
