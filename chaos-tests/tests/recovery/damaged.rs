@@ -44,6 +44,16 @@ async fn repaired_from_memory(cluster: &Cluster, id: u64) -> Result<()> {
     cluster.with_logs(repaired.await)
 }
 
+/// Waits until a node has finished `count` refills, and all nodes agree.
+async fn refilled(cluster: &Cluster, id: u64, count: usize) -> Result<()> {
+    let refilled = eventually("the refill", DEADLINE, || async {
+        let refills = cluster.log(id)?.matches("the damaged data was replaced").count();
+        Ok((refills == count).then_some(()))
+    });
+    cluster.with_logs(refilled.await)?;
+    cluster.agreed_state(DEADLINE).await.map(drop)
+}
+
 /// Starts three nodes that have taken snapshots. Returns the cluster and its two followers.
 async fn three_nodes(name: &str) -> Result<(Cluster, [u64; 2])> {
     let plan = scratch::plan(name, Layout::SingleCity, |raft: &mut RaftSection| {
@@ -211,15 +221,14 @@ async fn nodes_with_intact_logs_copy_a_ledger_without_a_leader_or_a_quorum() -> 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_running_node_whose_files_are_deleted_is_refilled_in_its_process() -> Result<()> {
     let (mut cluster, [damaged, other]) = three_nodes("deleted-files").await?;
-    for (count, folder) in (1..).zip(["", "log", "ledger"]) {
+    for (count, folder) in (1..).zip(["", "log", "ledger", "snapshots"]) {
         fs::remove_dir_all(cluster.data_dir(damaged)?.join(folder))?;
-        let refilled = eventually("the refill", DEADLINE, || async {
-            let refills = cluster.log(damaged)?.matches("the damaged data was replaced").count();
-            Ok((refills == count).then_some(()))
-        });
-        cluster.with_logs(refilled.await)?;
-        cluster.agreed_state(DEADLINE).await?;
+        refilled(&cluster, damaged, count).await?;
     }
+    for snapshot in fs::read_dir(cluster.data_dir(damaged)?.join("snapshots"))? {
+        fs::remove_dir_all(snapshot?.path())?;
+    }
+    refilled(&cluster, damaged, 5).await?;
     cluster.stop(other).await?;
     let writer = probe(&cluster, &cluster.config(damaged)?.node.city)?;
     assert!(writer.more(3, DEADLINE).await);
@@ -230,7 +239,7 @@ async fn a_running_node_whose_files_are_deleted_is_refilled_in_its_process() -> 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_whose_write_meets_a_deleted_folder_is_refilled_in_its_process() -> Result<()> {
     let (cluster, [damaged, _]) = three_nodes("deleted-under-load").await?;
-    for (count, folder) in (1..).zip(["", "ledger"]) {
+    for (count, folder) in (1..).zip(["", "ledger", "snapshots"]) {
         let writer = probe(&cluster, &cluster.config(damaged)?.node.city)?;
         assert!(writer.more(3, DEADLINE).await);
         // A deletion file by file would fail when the node adds a file meanwhile.
@@ -238,12 +247,7 @@ async fn a_node_whose_write_meets_a_deleted_folder_is_refilled_in_its_process() 
         fs::rename(cluster.data_dir(damaged)?.join(folder), bin)?;
         assert!(writer.more(20, DEADLINE).await);
         let written = writer.stop().await.context("the probe")?;
-        let refilled = eventually("the refill", DEADLINE, || async {
-            let refills = cluster.log(damaged)?.matches("the damaged data was replaced").count();
-            Ok((refills == count).then_some(()))
-        });
-        cluster.with_logs(refilled.await)?;
-        cluster.agreed_state(DEADLINE).await?;
+        refilled(&cluster, damaged, count).await?;
         cluster.has_everything_of(&written).await?;
     }
     Ok(())

@@ -348,7 +348,7 @@ impl Running {
                 if let Some(why) = stopped(&self.consensus.inner.applied) {
                     return why;
                 }
-                self.consensus.wait_for_refill_of_missing_files().await;
+                self.consensus.report_missing_files(&self.snapshots).await;
                 return anyhow::anyhow!(text!("Raft has stopped on this node: {fatal}"));
             }
             if metrics.changed().await.is_err() {

@@ -60,7 +60,8 @@ impl RepairFolders {
         self.report(&Damage { kind: FileKind::Ledger, cause });
     }
 
-    fn report(&self, damage: &Damage) {
+    /// Reports damage, for a caller that can do nothing about a failure.
+    pub(crate) fn report(&self, damage: &Damage) {
         if let Err(error) = self.request(damage) {
             tracing::error!(%error, cause = damage.cause, "the repair could not be requested");
         }

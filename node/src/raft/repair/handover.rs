@@ -3,12 +3,10 @@
 //! Such a node still has all of its data in memory or in intact files, and it may be needed for a
 //! quorum. It therefore keeps running until a repair is possible and the other voters can commit
 //! without it. Several damaged nodes go one at a time, in the order of their ids. A node whose log
-//! was deleted leaves at once, because its acknowledgements are no longer true. So does a node whose
-//! Raft has stopped.
+//! was deleted leaves at once, because its acknowledgements are no longer true.
 
 use std::time::Duration;
 
-use openraft::async_runtime::WatchReceiver as _;
 use registry_proto::peer::replica_state::Condition;
 use tokio::time::{sleep, timeout};
 
@@ -19,21 +17,23 @@ use crate::env::blocking;
 use crate::raft::Closed;
 use crate::raft::consensus::Consensus;
 use crate::raft::quorum::is_quorum;
+use crate::storage::SnapshotStore;
 use crate::storage::repair::RepairFolders;
 use crate::storage::scrub::{FileKind, Presence, Scope};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-const RESTART_TIMEOUT: Duration = Duration::from_secs(30);
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Waits for damage that needs a refill, and then for the moment to restart the node.
-pub(super) async fn run(consensus: Consensus) {
+pub(super) async fn run(consensus: Consensus, snapshots: SnapshotStore) {
     let repair = &consensus.inner.repair;
     let (mut was_ready, mut was_present) = (false, Presence::Complete);
     loop {
         sleep(CHECK_INTERVAL).await;
-        let data = consensus.inner.config.node.data_dir.clone();
-        let looked = blocking(move || (Presence::of(&data), RepairFolders::of(&data).requested()));
+        let (data, snapshots) = (consensus.inner.config.node.data_dir.clone(), snapshots.clone());
+        let looked = blocking(move || {
+            (Presence::of(&data, &snapshots), RepairFolders::of(&data).requested())
+        });
         let Ok((presence, reported)) = looked.await else { return };
         *repair.scrubber.reported.lock() = reported;
         if std::mem::replace(&mut was_present, presence) != presence {
@@ -45,11 +45,7 @@ pub(super) async fn run(consensus: Consensus) {
             continue;
         };
         let intact_log = (!damage.kind.is_part_of_log()).then(|| consensus.log_end());
-        let has_stopped = consensus.raft().metrics().borrow_watched().running_state.is_err();
-        if presence == Presence::LogDeleted
-            || has_stopped
-            || consensus.enter_missed_epoch(intact_log)
-        {
+        if presence == Presence::LogDeleted || consensus.enter_missed_epoch(intact_log) {
             return consensus.close_for(Closed::Repair(damage));
         }
         let delay = check(&consensus, damage.kind).await.err();
@@ -62,18 +58,6 @@ pub(super) async fn run(consensus: Consensus) {
         if was_ready {
             // If the transfer fails, the other nodes elect a leader after the restart.
             let _ = timeout(STEP_DOWN_TIMEOUT, consensus.step_down(|_| true)).await;
-        }
-    }
-}
-
-impl Consensus {
-    /// Delays the exit of a node whose files are missing, so that `run` restarts it instead. A write
-    /// to a deleted folder can stop Raft before `run` has noticed the deletion.
-    pub(in crate::raft) async fn wait_for_refill_of_missing_files(&self) {
-        if !self.is_repairing()
-            && Presence::of(&self.inner.config.node.data_dir) != Presence::Complete
-        {
-            sleep(RESTART_TIMEOUT).await;
         }
     }
 }

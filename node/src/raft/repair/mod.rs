@@ -31,7 +31,11 @@ use self::scrubber::Scrubber;
 use super::consensus::Consensus;
 use crate::storage::later_members::LaterMembers;
 use crate::storage::repair::RepairFolders;
+use crate::storage::scrub::{Presence, Scope};
 use crate::storage::{LogEnd, SnapshotStore, StorageError};
+
+/// How long a node whose Raft has stopped checks its files before it exits.
+const LAST_SCRUB_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The state of this node's scrubbing and repair.
 pub(in crate::raft) struct Repair {
@@ -117,7 +121,26 @@ impl Consensus {
     pub(crate) async fn scrub(&self, patience: Duration) {
         if !self.is_repairing() {
             // A longer check continues in the background, and reports its findings as alarms.
-            let _ = tokio::time::timeout(patience, self.inner.repair.scrubber.scrub_now()).await;
+            let _ = tokio::time::timeout(
+                patience,
+                self.inner.repair.scrubber.scrub_now(&scrubber::SCOPES),
+            )
+            .await;
+        }
+    }
+
+    /// Requests a refill if files are missing. A write to a deleted folder can stop Raft before the
+    /// node has noticed the deletion.
+    pub(in crate::raft) async fn report_missing_files(&self, snapshots: &SnapshotStore) {
+        let (data, scrubber) = (&self.inner.config.node.data_dir, &self.inner.repair.scrubber);
+        if self.is_repairing() || Presence::of(data, snapshots) == Presence::Complete {
+            return;
+        }
+        // The pass also rewrites the node's identity from memory, which the restart needs.
+        let _ =
+            tokio::time::timeout(LAST_SCRUB_TIMEOUT, scrubber.scrub_now(&[Scope::Metadata])).await;
+        if let Some(damage) = scrubber.cause_for_refill() {
+            self.repair_folders().report(&damage);
         }
     }
 
@@ -140,6 +163,6 @@ pub(in crate::raft) fn spawn(consensus: &Consensus, snapshots: &SnapshotStore) {
     for scope in scrubber::SCOPES {
         tokio::spawn(scrubber::run(consensus.clone(), snapshots.clone(), scope));
     }
-    tokio::spawn(handover::run(consensus.clone()));
+    tokio::spawn(handover::run(consensus.clone(), snapshots.clone()));
     tokio::spawn(later_members::store(consensus.clone()));
 }

@@ -96,11 +96,11 @@ impl Scrubber {
         self.scopes[scope as usize].requested.notify_one();
     }
 
-    /// Requests a pass over all files, and waits for its end.
-    pub(super) async fn scrub_now(&self) {
+    /// Requests a pass over the files of these scopes, and waits for its end.
+    pub(super) async fn scrub_now(&self, scopes: &[Scope]) {
         let now = Some(Instant::now());
-        SCOPES.into_iter().for_each(|scope| self.request(scope));
-        for scope in &self.scopes {
+        scopes.iter().for_each(|scope| self.request(*scope));
+        for scope in scopes.iter().map(|scope| &self.scopes[*scope as usize]) {
             // The sender lives in `self`, so the wait cannot fail.
             let _ = scope.checked_at.subscribe().wait_for(|began| *began >= now).await;
         }

@@ -133,6 +133,7 @@ impl Scrubbed {
                 records::verify_manifest(&database.folder(&self.data)?, pace)
             })?;
         }
+        check(FileKind::Ledger, &|_| self.snapshots.latest_path().map(drop))?;
         check(FileKind::WriteAhead, &|pace| records::verify_write_ahead_files(&log, pace))
     }
 
@@ -162,14 +163,14 @@ pub(crate) enum Presence {
 impl Presence {
     /// Looks for the files without reading them, so it can run every second. A deletion causes no
     /// error otherwise, because open files stay usable.
-    pub(crate) fn of(data: &Path) -> Self {
+    pub(crate) fn of(data: &Path, snapshots: &SnapshotStore) -> Self {
         let is_missing = |name: &str| data.join(name).try_exists().is_ok_and(|exists| !exists);
         let lacks_write_ahead = || records::write_ahead_files(&data.join("log")).is_err();
         match () {
             () if simulated(&data.join("log")).is_some() => Self::Complete,
             () if is_missing("log/CURRENT") => Self::LogDeleted,
             () if is_missing(storage_id::FILE) || is_missing("ledger/CURRENT") => Self::Incomplete,
-            () if lacks_write_ahead() => Self::Incomplete,
+            () if lacks_write_ahead() || snapshots.latest_path().is_err() => Self::Incomplete,
             () => Self::Complete,
         }
     }

@@ -9,6 +9,7 @@ use std::io::{Read as _, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use prost::Message as _;
@@ -42,6 +43,8 @@ pub(crate) struct SnapshotStore {
     /// Serialises access to the folder, because this node may publish its own snapshot while a
     /// snapshot from the leader arrives.
     order: Arc<Mutex<()>>,
+    /// Whether the folder has had a snapshot. The log may since have been purged up to that snapshot.
+    was_filled: Arc<AtomicBool>,
     /// The snapshot transfers from other nodes.
     pub(super) arrivals: Arc<Mutex<Arrivals>>,
     /// The cluster id that each manifest records. If it is empty, no cluster check is made.
@@ -56,6 +59,7 @@ impl SnapshotStore {
         let snapshots = Self {
             folder: folder.to_owned(),
             order: Arc::default(),
+            was_filled: Arc::default(),
             arrivals: Arc::default(),
             cluster_id: Arc::default(),
         };
@@ -96,9 +100,15 @@ impl SnapshotStore {
         self.latest_path()?.map(|path| read_manifest(&path)).transpose()
     }
 
-    /// Returns the folder of the newest complete snapshot, without reading its manifest.
+    /// Returns the folder of the newest complete snapshot, without reading its manifest. Fails if
+    /// somebody has deleted that snapshot.
     pub(crate) fn latest_path(&self) -> Result<Option<PathBuf>, StorageError> {
+        let was_filled = self.was_filled.load(Ordering::Acquire);
         let newest = self.names()?.into_iter().rfind(|name| !name.starts_with(STAGING));
+        if was_filled && newest.is_none() {
+            return Err(io_error("list", &self.folder, std::io::ErrorKind::NotFound.into()));
+        }
+        self.was_filled.fetch_or(newest.is_some(), Ordering::Release);
         Ok(newest.map(|name| self.folder.join(name)))
     }
 
