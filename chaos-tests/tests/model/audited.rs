@@ -12,8 +12,8 @@ use registry_client::proto;
 use registry_ledger::{
     AccountId, Approval, Authority, CarryOverCommand, CertificateSubject, ClusterCommand, Command,
     ControlsCommand, Date, Entry, FileCommand, HolderCommand, InclusiveCommand, Ledger,
-    PledgeCommand, PledgeId, ProofCommand, RULES_KNOWN, Receipt, Recovery, Restricted, TradeKind,
-    TradeRecord,
+    PledgeCommand, PledgeId, ProofCommand, ProvinceCode, RULES_KNOWN, Receipt, Recovery,
+    Restricted, TradeKind, TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -341,6 +341,15 @@ fn new_number(what: &What) -> Option<(&'static str, u64)> {
     })
 }
 
+/// Returns the ids that the ledger derives from the numbers of events, each with its kind.
+fn stored_ids(ledger: &Ledger) -> impl Iterator<Item = (&'static str, u64)> {
+    let undertakings = ledger.undertakings_from(AccountId(0)).map(|(_, id, _)| ("undertaking", id));
+    let provinces = (11..=66).filter_map(ProvinceCode::from_code);
+    let files = provinces.flat_map(|it| ledger.files_after(it, 0)).map(|it| ("file", it.id));
+    let measures = (1..=30).flat_map(|it| ledger.measures_of(AccountId(it)));
+    undertakings.chain(files).chain(measures.map(|(id, _)| ("measure", id)))
+}
+
 #[test]
 fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
     let mut series = BTreeSet::new();
@@ -366,10 +375,8 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
             if is_new && !reverses && !is_denied {
                 audited.play(entry);
             }
-            let undertakings = audited.ledger.undertakings_from(AccountId(0)).map(|(_, id, _)| id);
-            audited.numbers.extend(
-                undertakings.filter(|id| *id > events_before).map(|id| ("undertaking", id)),
-            );
+            let new = stored_ids(&audited.ledger).filter(|(_, id)| *id > events_before);
+            audited.numbers.extend(new);
         }
         audited.restrict_and_lift(&workload.next_entry(&audited.model));
         for (name, number) in audited.numbers.clone() {
@@ -384,7 +391,7 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
         assert_eq!(loaded.state_digest(), ledger.state_digest());
         assert_eq!(loaded.accounts_after(0, usize::MAX).len(), ledger.account_count() as usize);
     }
-    assert_eq!(series.len(), 15, "{series:?}");
+    assert_eq!(series.len(), 17, "{series:?}");
 }
 
 /// How to see the same market again.
