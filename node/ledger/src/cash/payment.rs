@@ -18,8 +18,8 @@ use crate::validation::text;
 
 /// Maximum length of a normalized bank reference, in bytes.
 pub const BANK_REFERENCE_LIMIT: usize = 64;
-/// The most references in one search.
-const SEARCH_LIMIT: usize = 1_000;
+/// The most references, and the most amounts, in one search.
+pub const PAYMENT_SEARCH_LIMIT: usize = 1_000;
 /// The name of the request field that is reported when a bank reference is rejected.
 const FIELD: &str = "bank_reference";
 
@@ -134,8 +134,8 @@ impl Ledger {
         bank: BankId,
         references: &'a [String],
     ) -> Result<Vec<(&'a str, Payment)>, Rejection> {
-        if references.len() > SEARCH_LIMIT {
-            let message = messages::too_many_references(references.len(), SEARCH_LIMIT);
+        if references.len() > PAYMENT_SEARCH_LIMIT {
+            let message = messages::too_many_references(references.len(), PAYMENT_SEARCH_LIMIT);
             return Err(Rejection::new(Reason::TooLong, "bank_references", message));
         }
         let find = |written: &'a String| {

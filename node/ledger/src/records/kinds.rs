@@ -157,6 +157,7 @@ kinds! {
     132 cash::PaddedReference;
     133 cash::DatedReport;
     134 cash::SettlementAccount;
+    135 cash::LatestReceipt;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered consecutively and never

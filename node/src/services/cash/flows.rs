@@ -1,10 +1,10 @@
 //! The cash service's reads: withdrawals, reconciliation and payment instructions.
 
 use futures::StreamExt as _;
-use registry_ledger::amount::format_yuan;
+use registry_ledger::amount::{format_yuan, parse_yuan};
 use registry_ledger::{
-    AccountId, BankId, BankView, Fen, Instruction, InstructionNumber, Ledger, PaymentInstructions,
-    WithdrawalFilter,
+    AccountId, BankId, BankView, Fen, Instruction, InstructionNumber, Ledger, PAYMENT_SEARCH_LIMIT,
+    PaymentInstructions, WithdrawalFilter,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::Stamp;
@@ -115,14 +115,21 @@ pub(in crate::services) async fn find_payments(
             event: payment.event,
             booked_at_ms: payment.booked_at.0,
         });
-        Ok((payments.collect(), ledger.last_reversed_event()))
+        let (amounts, field) = (&message.amounts_yuan, "amounts_yuan");
+        if amounts.len() > PAYMENT_SEARCH_LIMIT {
+            return fields::too_long(field, amounts.len(), PAYMENT_SEARCH_LIMIT, "entries");
+        }
+        let amounts: Vec<Fen> =
+            amounts.iter().map(|it| parse_yuan(it, field)).collect::<Result<_, _>>()?;
+        Ok(proto::FindPaymentsReply {
+            stamp: None,
+            payments: payments.collect(),
+            last_reversed_event: ledger.last_reversed_event(),
+            last_equal_event: ledger.last_receipt_of(bank, &amounts),
+        })
     };
-    let (stamp, (payments, last_reversed_event)) = gateway.read(message.consistency, find).await?;
-    Ok(Response::new(proto::FindPaymentsReply {
-        stamp: Some(stamp),
-        payments,
-        last_reversed_event,
-    }))
+    let (stamp, reply) = gateway.read(message.consistency, find).await?;
+    Ok(Response::new(proto::FindPaymentsReply { stamp: Some(stamp), ..reply }))
 }
 
 pub(in crate::services) fn claim(

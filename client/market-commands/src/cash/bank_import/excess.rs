@@ -1,7 +1,8 @@
-//! Holds the credits that the bank's closing balance shows to be booked already.
+//! Holds the credits that may be booked already, although their references are new.
 //!
 //! Money that was booked by hand under a wrong reference, or counted as a payment between banks,
-//! would put the books above the bank's balance by exactly its amount.
+//! would put the books above the bank's balance by exactly its amount. Without such a balance,
+//! only the amount of a booking by hand can reveal it.
 
 use std::collections::HashMap;
 
@@ -13,7 +14,8 @@ use registry_client::ReadClient;
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::GetReconciliationRequest;
 
-use super::journal::Journal;
+use super::history::fits;
+use super::journal::{Booking, Journal};
 
 /// Holds a credit, or all credits of one account, if their amount is the excess that booking every
 /// planned credit would cause. Also holds a credit that equals a booking under another reference,
@@ -56,4 +58,20 @@ pub(super) async fn hold(
         }
     }
     Ok(())
+}
+
+/// Holds each credit that no closing balance covers, if a booking by hand under another reference has
+/// its amount, account and date.
+pub(super) fn hold_unproven(
+    items: &mut [Item<'_>],
+    closing: Option<DatedBalance>,
+    journal: &Journal,
+) {
+    let is_covered = |item: &Item<'_>| closing.is_some_and(|it| item.entry.date <= it.date);
+    for item in items.iter_mut().filter(|item| item.outcome.is_booking() && !is_covered(item)) {
+        let is_twin = |it: &&Booking| !it.is_imported && it.instruction.is_none() && fits(it, item);
+        if let Some(&Booking { event, .. }) = journal.with_amount(item.entry.fen).find(is_twin) {
+            item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event });
+        }
+    }
 }

@@ -200,7 +200,7 @@ impl History {
 }
 
 /// Returns whether a booking's amount, date and account allow it to be this credit.
-fn fits(booking: &Booking, item: &Item<'_>) -> bool {
+pub(super) fn fits(booking: &Booking, item: &Item<'_>) -> bool {
     let is_other_account = item.account.zip(booking.account).is_some_and(|(a, b)| a != b);
     booking.fen == item.entry.fen && booking.can_be_of(item.entry.date) && !is_other_account
 }

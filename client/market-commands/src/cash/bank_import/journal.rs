@@ -2,17 +2,17 @@
 //! share a reference or an amount with an imported entry are stored.
 //!
 //! No booking of an entry is older than the entry, so an import reads only the events of its own
-//! period. The ledger says which references were booked earlier. A list of new credits without
-//! balances needs no events at all.
+//! period. The ledger says which references and amounts were booked earlier. A list of new credits
+//! without balances needs no events at all, unless the period has a payment of an equal amount.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::RangeInclusive;
 
 use anyhow::Result;
 use registry_bank_statements::continuity::DatedBalance;
 use registry_bank_statements::plan::Item;
 use registry_bank_statements::statement::Entry;
-use registry_client::amount::parse_signed_fen;
+use registry_client::amount::{format_fen, parse_signed_fen};
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{
@@ -27,7 +27,7 @@ use time::{Date, Duration, OffsetDateTime};
 /// longest public holiday.
 const CONFIRMATION_DELAY: Duration = Duration::days(7);
 
-/// The node's limit for one search.
+/// The node's limit for the references, and for the amounts, of one search.
 const REFERENCES_PER_CALL: usize = 1_000;
 
 /// A payment into or out of the market that the registry has booked.
@@ -43,6 +43,8 @@ pub(super) struct Booking {
     /// The date in the bank's own books, if the booking or its reference stated it.
     pub(super) bank_date: Option<Date>,
     pub(super) is_reversed: bool,
+    /// Whether a statement of the settlement account was its source, so that its reference is right.
+    pub(super) is_imported: bool,
     /// The settlement day and the held trade, if this is a confirmed payment between banks.
     pub(super) instruction: Option<(String, u64)>,
 }
@@ -57,6 +59,7 @@ impl Booking {
             reference: None,
             bank_date: None,
             is_reversed: false,
+            is_imported: false,
             instruction: None,
         }
     }
@@ -115,7 +118,8 @@ impl Journal {
             .collect();
         let wanted =
             references.iter().cloned().chain(entries().flat_map(nearby_dated_references)).collect();
-        let (booked, last_reversed_event) = find_bookings(&reads, bank, wanted).await?;
+        let credits = entries().map(|entry| entry.fen).filter(|fen| *fen > 0).collect();
+        let (booked, last_doubtful_event) = find_bookings(&reads, bank, wanted, credits).await?;
         let oldest = entries().map(|entry| entry.date).min().unwrap_or(Date::MAX);
         // A reference that is used again is judged by the bookings since the books last agreed.
         let is_reused = booked.iter().any(|booking| booking.date < oldest);
@@ -137,7 +141,7 @@ impl Journal {
             has_bank_dates: false,
             bank_account: None,
         };
-        if booked.is_empty() && last_reversed_event <= skipped && entries().all(|it| it.fen > 0) {
+        if booked.is_empty() && last_doubtful_event <= skipped && entries().all(|it| it.fen > 0) {
             return Ok(journal);
         }
         booked.into_iter().filter(|it| it.event <= skipped).for_each(|it| journal.store(Some(it)));
@@ -179,6 +183,7 @@ impl Journal {
                     booking.bank_date = Some(parse_date(&payment.bank_date)?);
                     self.has_bank_dates = true;
                     if !payment.bank_account.is_empty() {
+                        booking.is_imported = true;
                         self.bank_account = Some(payment.bank_account.clone());
                     }
                 }
@@ -209,15 +214,13 @@ impl Journal {
                 for events in self.by_reference.values_mut().chain(self.by_amount.values_mut()) {
                     events.retain(|event| self.bookings[event].instruction != instruction);
                 }
+                let (date, fen) =
+                    (day(event.ledger_time_ms)?, parse_signed_fen(&paid.amount_yuan)?);
                 return Ok(Some(Booking {
-                    event: event.event,
-                    date: day(event.ledger_time_ms)?,
-                    fen: parse_signed_fen(&paid.amount_yuan)?,
-                    account: None,
                     reference: Some(paid.bank_reference.clone()),
                     bank_date: Some(parse_date(&paid.bank_date)?),
-                    is_reversed: false,
                     instruction,
+                    ..Booking::new(event.event, date, fen)
                 }));
             }
             _ => return booking(event, self.bank),
@@ -280,19 +283,26 @@ fn nearby_dated_references(entry: &Entry) -> Vec<String> {
     (-3..=3).filter_map(dated).collect()
 }
 
-/// Returns the bookings under these references, oldest first, and the last reversed event. The
-/// amounts are unknown, and equal no entry's amount.
+/// Returns the bookings under these references, oldest first. Their amounts are unknown, and equal no
+/// entry's amount. Also returns the last event that was reversed or has booked one of the `credits`.
 async fn find_bookings(
     reads: &ReadClient,
     bank_id: u32,
     references: Vec<String>,
+    credits: BTreeSet<i64>,
 ) -> Result<(Vec<Booking>, u64)> {
-    let (mut bookings, mut last_reversed_event) = (BTreeMap::new(), 0);
-    for chunk in references.chunks(REFERENCES_PER_CALL) {
-        let request =
-            FindPaymentsRequest { bank_id, bank_references: chunk.to_vec(), ..Default::default() };
+    let (mut bookings, mut last_doubtful_event) = (BTreeMap::new(), 0);
+    let (mut references, mut credits) = (references.into_iter(), credits.into_iter());
+    while references.len() + credits.len() > 0 {
+        let request = FindPaymentsRequest {
+            bank_id,
+            bank_references: references.by_ref().take(REFERENCES_PER_CALL).collect(),
+            amounts_yuan: credits.by_ref().take(REFERENCES_PER_CALL).map(format_fen).collect(),
+            ..Default::default()
+        };
         let reply = reads.find_payments(request).await?;
-        last_reversed_event = reply.last_reversed_event;
+        last_doubtful_event =
+            last_doubtful_event.max(reply.last_reversed_event).max(reply.last_equal_event);
         for payment in reply.payments {
             let booking = Booking::new(payment.event, day(payment.booked_at_ms)?, i64::MAX);
             bookings.insert(
@@ -301,7 +311,7 @@ async fn find_bookings(
             );
         }
     }
-    Ok((bookings.into_values().collect(), last_reversed_event))
+    Ok((bookings.into_values().collect(), last_doubtful_event))
 }
 
 /// Returns a reference without the leading zeros that people and spreadsheets drop.

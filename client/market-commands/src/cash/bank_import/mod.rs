@@ -109,9 +109,9 @@ impl Import {
                 || matches!(outcome, Outcome::Review(ReviewReason::PeriodReconciled { .. }))
         });
         instructions.hold_similar(&mut items, history.agreed(), &is_continuous);
-        if let Some(closing) =
-            registry_bank_statements::continuity::closing_to_report(&statements, None)
-        {
+        let closing = registry_bank_statements::continuity::closing_to_report(&statements, None);
+        excess::hold_unproven(&mut items, closing, &history.journal);
+        if let Some(closing) = closing {
             history.journal.catch_up().await?;
             excess::hold(&global.reads()?, bank, &mut items, closing, &history.journal).await?;
         }
