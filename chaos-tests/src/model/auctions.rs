@@ -203,7 +203,7 @@ pub(super) fn compare_auctions(model: &Model, ledger: &Ledger) -> Result<(), Dif
         let found: Vec<_> = ledger.auctions_of(notice.date).collect();
         same(|| format!("notices of {}", notice.date), &expected, &found)?;
         let expected = Quantity(fits(model.auctioned(notice)));
-        same(|| format!("tonnes of {notice:?}"), &expected, &ledger.auctioned(notice, None))?;
+        same(|| format!("tonnes of {notice:?}"), &expected, &ledger.auctioned(notice))?;
     }
     Ok(())
 }

@@ -103,6 +103,7 @@ topic! { corrections:
     a_trade_of_an_earlier_day_is_corrected
     a_wrong_confirmation_reopens_the_withdrawal
     a_wrong_deposit_is_reversed_once
+    corrected_trades_count_in_their_auction
     money_returns_to_suspense
     the_checker_is_warned_of_a_repeated_issuance
     the_checker_sees_how_many_firms_become_late

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use registry_ledger::{Date, DayState, Fen, Reason, Trade, TradeNumber, TradeStatus};
+use registry_ledger::{Date, DayState, Fen, Reason, Trade, TradeKind, TradeNumber, TradeStatus};
 
 use super::recorded;
 use crate::model::calendar::day_number;
@@ -54,6 +54,12 @@ impl Model {
         if let Some(trade) = &after {
             let mut others = Before::of(day, Some(number));
             others.known.remove(&number);
+            others
+                .auctioned
+                .retain(|it| !self.controls.reversed_trades.contains(&(date, it.number)));
+            let added = self.controls.corrected_trades.iter().filter(|(of, _)| *of == date);
+            let is_other = |it: &Trade| it.kind == TradeKind::Auction && it.number != number;
+            others.auctioned.extend(added.map(|(_, deal)| deal.trade).filter(is_other));
             self.check_trade(day, &others, trade, Sale::Voluntary, "trade")?;
         }
         let changes = before.map(|it| (it, -1)).into_iter().chain(after.map(|it| (it, 1)));

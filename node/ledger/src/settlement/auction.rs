@@ -113,7 +113,7 @@ impl Ledger {
             (&other.reference, other.applicant) == (&notice.reference, notice.applicant)
         };
         let replaced = self.auctions_of(date).find(|(_, other)| same(other));
-        if let Some((number, _)) = replaced.filter(|(_, it)| self.auctioned(it, None).0 > 0) {
+        if let Some((number, _)) = replaced.filter(|(_, it)| self.auctioned(it).0 > 0) {
             let message = messages::auction_has_trades(number, date);
             return refuse(Reason::AuctionConflict, "reference", message);
         }
@@ -204,7 +204,7 @@ impl Ledger {
             let mut trades =
                 day.map(|day| day.whole().trades_of(other.applicant)).unwrap_or_default();
             trades.retain(|record| record.status.is_settled());
-            other.quantity.0.saturating_sub(other.traded(&trades, None).0)
+            other.quantity.0.saturating_sub(other.traded(&trades).0)
         });
         unsold.fold(0, i64::saturating_add)
     }
@@ -222,22 +222,40 @@ impl Ledger {
         notices.map(|((_, number), notice)| (*number, notice))
     }
 
-    /// Returns the total quantity traded in an auction, excluding voided trades. If `but` is set,
-    /// the trade with that number is excluded too.
+    /// Returns the total quantity that the exchange traded in an auction, excluding voided trades.
     #[must_use]
-    pub fn auctioned(&self, notice: &AuctionNotice, but: Option<TradeNumber>) -> Quantity {
+    pub fn auctioned(&self, notice: &AuctionNotice) -> Quantity {
         let Some(day) = self.settlement.days.get(&notice.date) else { return Quantity(0) };
-        notice.traded(&day.whole().trades_of(notice.applicant), but)
+        notice.traded(&day.whole().trades_of(notice.applicant))
+    }
+
+    /// Returns the quantity of an auction that other trades than `number` use up. Reversed trades do
+    /// not count, and rebooked or added trades do.
+    pub(super) fn auctioned_besides(
+        &self,
+        notice: &AuctionNotice,
+        number: TradeNumber,
+    ) -> Quantity {
+        let date = notice.date;
+        let Some(day) = self.settlement.days.get(&date) else { return Quantity(0) };
+        let mut own = day.whole().trades_of(notice.applicant);
+        own.retain(|it| self.trade_reversal(date, it.trade.number).is_none());
+        let corrected = self.corrected_trades_on(date);
+        let corrected = corrected.iter().filter(|it| !it.is_reversed).map(|it| &it.trade);
+        let trades = own.iter().map(|it| &it.trade).chain(corrected);
+        notice.total(trades.filter(|it| it.number != number))
     }
 }
 
 impl AuctionNotice {
-    /// Returns the total quantity of those of the applicant's trades that belong to this auction. If
-    /// `but` is set, the trade with that number is excluded.
+    /// Returns the total quantity of those of the applicant's trades that belong to this auction.
     #[must_use]
-    pub fn traded(&self, own: &[TradeRecord], but: Option<TradeNumber>) -> Quantity {
-        let trades = own.iter().map(|record| &record.trade);
-        let counted = trades.filter(|trade| self.has(trade) && Some(trade.number) != but);
+    pub fn traded(&self, own: &[TradeRecord]) -> Quantity {
+        self.total(own.iter().map(|record| &record.trade))
+    }
+
+    fn total<'a>(&self, trades: impl Iterator<Item = &'a Trade>) -> Quantity {
+        let counted = trades.filter(|trade| self.has(trade));
         // Cannot overflow: the sum is at most the day's total, which was checked when the trades
         // were accepted.
         Quantity(counted.fold(0, |sum, trade| sum.saturating_add(trade.quantity.0)))

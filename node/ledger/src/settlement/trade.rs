@@ -244,7 +244,7 @@ impl<'a> TradeCheck<'a> {
         // Leave any existing trade with this number out of the auction's total. If there is one,
         // this trade is an amendment that replaces it.
         let sum = self.auctioned.entry(number);
-        let sum = sum.or_insert_with(|| ledger.auctioned(notice, Some(trade.number)));
+        let sum = sum.or_insert_with(|| ledger.auctioned_besides(notice, trade.number));
         match sum.checked_add(trade.quantity).filter(|all| *all <= notice.quantity) {
             Some(all) => *sum = all,
             None => {

@@ -61,7 +61,7 @@ fn announced() -> World {
 }
 
 fn auctioned(world: &World) -> i64 {
-    world.ledger.auctioned(&notice(), None).0
+    world.ledger.auctioned(&notice()).0
 }
 
 pub(crate) const ROWS: &[Row] = &[
@@ -161,7 +161,7 @@ fn an_auction_settles_like_any_trade_and_is_in_no_open_high_low_or_close() {
     assert_eq!(it.lean.candles(cea(), None, None, 1)[0].volume, Quantity(350));
     assert_eq!(it.lean.statement(today(), BUYER).unwrap().bought, Fen(2_080_600));
     assert_eq!(holding(&it.world, BUYER, cea()).trading, Quantity(350));
-    assert_eq!(it.lean.auctioned(&notice(), None), Quantity(250));
+    assert_eq!(it.lean.auctioned(&notice()), Quantity(250));
     it.check_history();
 }
 

@@ -56,7 +56,7 @@ async fn auctions_of(
         });
         let mut auctions = Vec::new();
         for (number, notice, trades) in notices {
-            auctions.push(auction(number, &notice, notice.traded(&trades.read(source)?, None)));
+            auctions.push(auction(number, &notice, notice.traded(&trades.read(source)?)));
         }
         Ok(proto::ListAuctionsReply { stamp: Some(stamp), auctions })
     };
