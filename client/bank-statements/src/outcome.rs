@@ -143,8 +143,9 @@ impl ReviewReason {
                 "BOOKED_DIFFERENTLY",
                 sentence!(
                     "Event {event} booked this reference with another amount, account or date. \
-                     Only if the bank confirms a second payment, book it with the date appended \
-                     to the reference, in the form --bank-reference REFERENCE@YYYY-MM-DD."
+                     If that booking is wrong, ask the officers to reverse it with `cash reverse`, \
+                     and then book the payment correctly. Only if the bank confirms a second \
+                     payment, book it with --bank-reference REFERENCE@YYYY-MM-DD and --bank-date."
                 ),
             ),
             Self::BookedUnderOtherReference { reference } => (
@@ -166,8 +167,10 @@ impl ReviewReason {
                 "POSSIBLY_BOOKED",
                 sentence!(
                     "Event {event} may have booked this payment without its date, or under another \
-                     reference. Only if that was a different payment, book this one with the date \
-                     appended to the reference, in the form --bank-reference REFERENCE@YYYY-MM-DD."
+                     reference. If it did, book nothing, and leave this entry out with --skip. Only \
+                     if that was a different payment, book this one with --bank-reference \
+                     REFERENCE@YYYY-MM-DD and --bank-date. Use `cash deposit`, or `cash suspense \
+                     deposit` if its owner is unknown."
                 ),
             ),
             Self::PossiblySettlement { day } => (
@@ -175,8 +178,8 @@ impl ReviewReason {
                 sentence!(
                     "This may be a payment between banks for settlement day {day}, which is already \
                      counted. If `cash instructions` lists it, confirm it with `cash \
-                     confirm-instruction`, and leave further parts out with --skip. Book a credit by \
-                     hand only if it is new money."
+                     confirm-instruction` and import again. Leave further parts out with --skip. \
+                     Book a credit by hand only if it is new money."
                 ),
             ),
             Self::ExceedsBalance => (

@@ -55,7 +55,7 @@ impl Statements {
         stream::iter(numbers).try_for_each_concurrent(CONCURRENT_STATEMENTS, save).await?;
         bar.finish_and_clear();
         let written = Record::default()
-            .with("from_date", first.map_or("", Day::as_str))
+            .with("from_date", first.map(Day::as_str))
             .with("to_date", last.as_str());
         Ok(Page::default()
             .one(written.with("account_count", accounts.len()).with("folder", folder)))

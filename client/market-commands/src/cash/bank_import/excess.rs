@@ -14,64 +14,86 @@ use registry_client::ReadClient;
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::GetReconciliationRequest;
 
-use super::history::fits;
-use super::journal::{Booking, Journal};
+use super::history::{History, fits_account};
+use super::journal::{Booking, DATE_ERROR};
 
-/// Holds a credit, or all credits of one account, if their amount is the excess that booking every
-/// planned credit would cause. Also holds a credit that equals a booking under another reference,
-/// unless the closing balance shows that both payments exist.
+/// Holds each credit that equals a booking under another reference, unless a closing balance shows
+/// that both payments exist. Also holds a credit, or all credits of one account, if their amount is
+/// the excess of the books over the closing balance.
 pub(super) async fn hold(
     reads: &ReadClient,
     bank_id: u32,
     items: &mut [Item<'_>],
-    closing: DatedBalance,
-    journal: &Journal,
+    closing: Option<DatedBalance>,
+    history: &mut History,
 ) -> Result<()> {
-    let as_of_date = closing.date.to_string();
-    let request =
-        GetReconciliationRequest { bank_id, as_of_date, page_size: 1, ..Default::default() };
-    let reply = reads.get_reconciliation(request).await?;
-    let books = reply.banks.first().map_or("", |it| &it.expected_as_reported_yuan);
-    // A node of an earlier release ignores the date, and may have no such figure.
-    let Ok(books_fen) = parse_signed_fen(books) else { return Ok(()) };
-    let is_planned = |item: &Item<'_>| item.outcome.is_booking() && item.entry.date <= closing.date;
-    let (mut by_account, mut unexplained_fen) = (HashMap::<_, i64>::new(), 0);
-    for item in items.iter() {
-        if is_planned(item) {
-            *by_account.entry(item.account).or_default() += item.entry.fen;
-        } else if matches!(item.outcome, Outcome::Review(_)) && item.entry.fen < 0 {
-            // A bank charge lowers the bank's balance, but not the books.
-            unexplained_fen += item.entry.fen;
+    let mut room = None;
+    if let Some(closing) = closing {
+        history.journal.catch_up().await?;
+        room = room_in_balance(reads, bank_id, items, closing).await?;
+    }
+    let is_covered = |item: &Item<'_>| {
+        item.outcome.is_booking() && room.is_some_and(|room| item.entry.date <= room.date)
+    };
+    let planned = |items: &[Item<'_>]| -> i64 {
+        items.iter().filter(|it| is_covered(it)).map(|it| it.entry.fen).sum()
+    };
+    let room_fen = room.map_or(0, |room| room.fen);
+    let whole_excess_fen = planned(items) - room_fen;
+
+    for item in items.iter_mut().filter(|item| item.outcome.is_booking()) {
+        let is_twin = |it: &&Booking| {
+            let is_by_hand = !it.is_imported && it.instruction.is_none();
+            // A bank dates an evening's or a weekend's payment on its next working day.
+            let is_early = it.bank_date.is_none()
+                && item.entry.date - it.date <= DATE_ERROR
+                && history.agreed() < Some(it.date);
+            let is_near = it.can_be_of(item.entry.date) || (is_by_hand && is_early);
+            let is_in_doubt = match room.filter(|_| is_covered(item)) {
+                Some(room) => whole_excess_fen > 0 || it.latest_date() > room.date,
+                None => is_by_hand,
+            };
+            is_in_doubt && is_near && fits_account(it, item)
+        };
+        if let Some(&Booking { event, .. }) =
+            history.journal.with_amount(item.entry.fen).find(is_twin)
+        {
+            item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event });
         }
     }
-    let planned_fen: i64 = by_account.values().sum();
-    let excess_fen = books_fen + planned_fen + unexplained_fen - closing.fen;
-    for item in items.iter_mut().filter(|item| is_planned(item)) {
-        let twin = journal.with_amount(item.entry.fen).find(|booking| {
-            let is_in_doubt = excess_fen > 0 || booking.latest_date() > closing.date;
-            is_in_doubt && booking.account == item.account && booking.can_be_of(item.entry.date)
-        });
-        if let Some(booking) = twin {
-            item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event: booking.event });
-        } else if [item.entry.fen, by_account[&item.account], planned_fen].contains(&excess_fen) {
+
+    // A credit that was just held may or may not be a part of the excess.
+    let planned_fen = planned(items);
+    let excesses = [whole_excess_fen, planned_fen - room_fen];
+    let mut by_account = HashMap::<_, i64>::new();
+    for item in items.iter().filter(|item| is_covered(item)) {
+        *by_account.entry(item.account).or_default() += item.entry.fen;
+    }
+    for item in items.iter_mut().filter(|item| is_covered(item)) {
+        let sums = [item.entry.fen, by_account[&item.account], planned_fen];
+        if sums.iter().any(|fen| excesses.contains(fen)) {
             item.outcome = Outcome::Review(ReviewReason::ExceedsBalance);
         }
     }
     Ok(())
 }
 
-/// Holds each credit that no closing balance covers, if a booking by hand under another reference has
-/// its amount, account and date.
-pub(super) fn hold_unproven(
-    items: &mut [Item<'_>],
-    closing: Option<DatedBalance>,
-    journal: &Journal,
-) {
-    let is_covered = |item: &Item<'_>| closing.is_some_and(|it| item.entry.date <= it.date);
-    for item in items.iter_mut().filter(|item| item.outcome.is_booking() && !is_covered(item)) {
-        let is_twin = |it: &&Booking| !it.is_imported && it.instruction.is_none() && fits(it, item);
-        if let Some(&Booking { event, .. }) = journal.with_amount(item.entry.fen).find(is_twin) {
-            item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event });
-        }
-    }
+/// Returns how much of the closing balance the books still lack.
+async fn room_in_balance(
+    reads: &ReadClient,
+    bank_id: u32,
+    items: &[Item<'_>],
+    closing: DatedBalance,
+) -> Result<Option<DatedBalance>> {
+    let as_of_date = closing.date.to_string();
+    let request =
+        GetReconciliationRequest { bank_id, as_of_date, page_size: 1, ..Default::default() };
+    let reply = reads.get_reconciliation(request).await?;
+    let books = reply.banks.first().map_or("", |it| &it.expected_as_reported_yuan);
+    // A node of an earlier release ignores the date, and may have no such figure.
+    let Ok(books_fen) = parse_signed_fen(books) else { return Ok(None) };
+    // A bank charge lowers the bank's balance, but not the books.
+    let unexplained = items.iter().filter(|it| matches!(it.outcome, Outcome::Review(_)));
+    let debits_fen: i64 = unexplained.map(|it| it.entry.fen.min(0)).sum();
+    Ok(Some(DatedBalance { fen: closing.fen - books_fen - debits_fen, ..closing }))
 }

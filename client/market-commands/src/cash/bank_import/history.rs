@@ -200,9 +200,15 @@ impl History {
 }
 
 /// Returns whether a booking's amount, date and account allow it to be this credit.
-pub(super) fn fits(booking: &Booking, item: &Item<'_>) -> bool {
-    let is_other_account = item.account.zip(booking.account).is_some_and(|(a, b)| a != b);
-    booking.fen == item.entry.fen && booking.can_be_of(item.entry.date) && !is_other_account
+fn fits(booking: &Booking, item: &Item<'_>) -> bool {
+    booking.fen == item.entry.fen
+        && booking.can_be_of(item.entry.date)
+        && fits_account(booking, item)
+}
+
+/// Returns whether a booking and a credit have the same account, or one of them has no account.
+pub(super) fn fits_account(booking: &Booking, item: &Item<'_>) -> bool {
+    item.account.zip(booking.account).is_none_or(|(named, booked)| named == booked)
 }
 
 /// Returns the reference for a payment whose own reference the bank has used on an earlier day, such

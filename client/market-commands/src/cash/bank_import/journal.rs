@@ -1,7 +1,7 @@
 //! Reads a bank's bookings, payouts and balance reports from the journal. Only the payments that
 //! share a reference or an amount with an imported entry are stored.
 //!
-//! No booking of an entry is older than the entry, so an import reads only the events of its own
+//! No booking of an entry is much older than the entry, so an import reads only the events of its own
 //! period. The ledger says which references and amounts were booked earlier. A list of new credits
 //! without balances needs no events at all, unless the period has a payment of an equal amount.
 
@@ -26,6 +26,9 @@ use time::{Date, Duration, OffsetDateTime};
 /// Maximum delay between a bank's payment of a withdrawal and its confirmation. A week covers the
 /// longest public holiday.
 const CONFIRMATION_DELAY: Duration = Duration::days(7);
+
+/// How far the date of a booking or a confirmation by hand may be from the date in the statement.
+pub(super) const DATE_ERROR: Duration = Duration::days(3);
 
 /// The node's limit for the references, and for the amounts, of one search.
 const REFERENCES_PER_CALL: usize = 1_000;
@@ -119,11 +122,21 @@ impl Journal {
         let wanted =
             references.iter().cloned().chain(entries().flat_map(nearby_dated_references)).collect();
         let credits = entries().map(|entry| entry.fen).filter(|fen| *fen > 0).collect();
-        let (booked, last_doubtful_event) = find_bookings(&reads, bank, wanted, credits).await?;
+        let Found { booked, last_reversed_event, last_equal_event } =
+            find_bookings(&reads, bank, wanted, credits).await?;
         let oldest = entries().map(|entry| entry.date).min().unwrap_or(Date::MAX);
         // A reference that is used again is judged by the bookings since the books last agreed.
         let is_reused = booked.iter().any(|booking| booking.date < oldest);
-        let from = agreed.filter(|_| is_reused).map_or(oldest, |agreed| agreed.min(oldest));
+        let mut from = agreed.filter(|_| is_reused).map_or(oldest, |agreed| agreed.min(oldest));
+        // An equal amount may have been booked by hand some days before the bank's date.
+        let early = oldest
+            .saturating_sub(DATE_ERROR)
+            .max(agreed.and_then(Date::next_day).unwrap_or(Date::MIN));
+        if last_equal_event > 0
+            && !is_next_before(&reads, bank, last_equal_event - 1, early).await?
+        {
+            from = from.min(early);
+        }
         let skipped = last_old_event(|after| is_next_before(&reads, bank, after, from)).await?;
         let mut journal = Self {
             reads,
@@ -141,6 +154,7 @@ impl Journal {
             has_bank_dates: false,
             bank_account: None,
         };
+        let last_doubtful_event = last_reversed_event.max(last_equal_event);
         if booked.is_empty() && last_doubtful_event <= skipped && entries().all(|it| it.fen > 0) {
             return Ok(journal);
         }
@@ -283,15 +297,24 @@ fn nearby_dated_references(entry: &Entry) -> Vec<String> {
     (-3..=3).filter_map(dated).collect()
 }
 
-/// Returns the bookings under these references, oldest first. Their amounts are unknown, and equal no
-/// entry's amount. Also returns the last event that was reversed or has booked one of the `credits`.
+/// The ledger's knowledge of an import's references and amounts.
+#[derive(Default)]
+struct Found {
+    /// The bookings under the references, oldest first. Their amounts are unknown, and equal no
+    /// entry's amount.
+    booked: Vec<Booking>,
+    last_reversed_event: u64,
+    /// No later event has booked one of the amounts.
+    last_equal_event: u64,
+}
+
 async fn find_bookings(
     reads: &ReadClient,
     bank_id: u32,
     references: Vec<String>,
     credits: BTreeSet<i64>,
-) -> Result<(Vec<Booking>, u64)> {
-    let (mut bookings, mut last_doubtful_event) = (BTreeMap::new(), 0);
+) -> Result<Found> {
+    let (mut bookings, mut found) = (BTreeMap::new(), Found::default());
     let (mut references, mut credits) = (references.into_iter(), credits.into_iter());
     while references.len() + credits.len() > 0 {
         let request = FindPaymentsRequest {
@@ -301,8 +324,8 @@ async fn find_bookings(
             ..Default::default()
         };
         let reply = reads.find_payments(request).await?;
-        last_doubtful_event =
-            last_doubtful_event.max(reply.last_reversed_event).max(reply.last_equal_event);
+        found.last_reversed_event = reply.last_reversed_event;
+        found.last_equal_event = found.last_equal_event.max(reply.last_equal_event);
         for payment in reply.payments {
             let booking = Booking::new(payment.event, day(payment.booked_at_ms)?, i64::MAX);
             bookings.insert(
@@ -311,7 +334,7 @@ async fn find_bookings(
             );
         }
     }
-    Ok((bookings.into_values().collect(), last_doubtful_event))
+    Ok(Found { booked: bookings.into_values().collect(), ..found })
 }
 
 /// Returns a reference without the leading zeros that people and spreadsheets drop.

@@ -110,11 +110,7 @@ impl Import {
         });
         instructions.hold_similar(&mut items, history.agreed(), &is_continuous);
         let closing = registry_bank_statements::continuity::closing_to_report(&statements, None);
-        excess::hold_unproven(&mut items, closing, &history.journal);
-        if let Some(closing) = closing {
-            history.journal.catch_up().await?;
-            excess::hold(&global.reads()?, bank, &mut items, closing, &history.journal).await?;
-        }
+        excess::hold(&global.reads()?, bank, &mut items, closing, &mut history).await?;
 
         let mut booker = Booker::new(global, bank, bank_account)?;
         for (index, number) in instructions.paid {

@@ -17,13 +17,11 @@ use time::macros::format_description;
 use time::{Date, Duration};
 
 use super::history::History;
-use super::journal::parse_date;
+use super::journal::{DATE_ERROR, parse_date};
 
 /// Maximum delay between a settlement day and the banks' payment. It covers the longest public
 /// holiday, and a delivery that ends some days late.
 const PAYMENT_DELAY: Duration = Duration::days(14);
-/// How far the date of a confirmation by hand may be from the date in the statement.
-const DATE_ERROR: Duration = Duration::days(3);
 /// Words that make an entry doubtful. 结算 alone also names ordinary transfers.
 const SETTLEMENT_WORDS: [&str; 5] = ["SETTLEMENT", "清算", "交收", "结算款", "交易结算"];
 
