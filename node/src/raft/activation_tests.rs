@@ -22,7 +22,7 @@ use crate::storage::StorageThreads;
 
 /// Each node has its own runtime, whose end closes its files and connections as an exit would.
 struct Cluster {
-    processes: Vec<Option<(Node, Runtime)>>,
+    processes: Vec<Option<(Node, Runtime, StorageThreads)>>,
     configs: Vec<Config>,
     _folder: TempDir,
 }
@@ -59,11 +59,13 @@ impl Cluster {
     }
 
     fn stop(&mut self, node: usize) {
-        let Some((node, runtime)) = self.processes[node].take() else { return };
+        let Some((node, runtime, threads)) = self.processes[node].take() else { return };
         block_in_place(|| {
             // A node that has stopped by itself has nothing to flush.
             drop(runtime.block_on(node.running.stop()));
             drop((node, runtime));
+            // A storage thread holds the lock of its database until it ends.
+            threads.join_when_idle();
         });
     }
 
@@ -72,8 +74,9 @@ impl Cluster {
         let config = self.config(node, rules_known);
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let runtime = runtime.expect("a runtime");
-        let started = block_in_place(|| runtime.block_on(Node::start(&config)));
-        self.processes[node] = Some((started, runtime));
+        let threads = StorageThreads::default();
+        let started = block_in_place(|| runtime.block_on(Node::start_on(&config, &threads)));
+        self.processes[node] = Some((started, runtime, threads));
     }
 
     fn node(&self, node: usize) -> &Consensus {
@@ -81,7 +84,7 @@ impl Cluster {
     }
 
     fn running(&self) -> impl Iterator<Item = &Consensus> {
-        self.processes.iter().flatten().map(|(node, _)| node.consensus())
+        self.processes.iter().flatten().map(|(node, ..)| node.consensus())
     }
 
     /// Writes as a client would, and returns the leader that accepted the write.

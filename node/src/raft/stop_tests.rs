@@ -30,7 +30,7 @@ impl Node {
         Self::start_on(config, &StorageThreads::default()).await
     }
 
-    async fn start_on(config: &Arc<Config>, threads: &StorageThreads) -> Self {
+    pub(super) async fn start_on(config: &Arc<Config>, threads: &StorageThreads) -> Self {
         let certificates = Arc::new(Certificates::load(config).expect("certificates"));
         let running = start(config.clone(), certificates, threads).await;
         let running = Arc::new(running.expect("the node starts"));
