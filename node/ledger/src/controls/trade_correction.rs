@@ -16,6 +16,8 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::settlement::auction::AuctionNotice;
+use crate::settlement::day::Day;
 use crate::settlement::trade::{Place, TradeCheck, check_number};
 use crate::types::{Date, DayState, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
 use crate::validation::text;
@@ -85,7 +87,9 @@ impl Ledger {
         }
         if let Some(trade) = &after {
             check_number(trade, None, Place::Immediate)?;
-            TradeCheck::new(self, day).trade(trade, Place::Immediate)?;
+            let mut check = TradeCheck::new(self, day);
+            check.auctioned = self.auctioned_besides(day, number);
+            check.trade(trade, Place::Immediate)?;
         }
         let changes: Vec<_> = [(before, -1), (after, 1)]
             .into_iter()
@@ -116,6 +120,20 @@ impl Ledger {
             self.refund_trading_fee(party, date, Fen(removed.unwrap_or_default()));
         }
         Ok(receipt)
+    }
+
+    /// Returns the quantity that the trades other than `number` use of each auction of a day.
+    /// Reversed trades do not count, and rebooked or added trades do.
+    fn auctioned_besides(&self, day: &Day, number: TradeNumber) -> BTreeMap<u32, Quantity> {
+        let corrected = self.corrected_trades_on(day.date);
+        let used = |notice: &AuctionNotice| {
+            let mut own = day.whole().trades_of(notice.applicant);
+            own.retain(|it| self.trade_reversal(day.date, it.trade.number).is_none());
+            let corrected = corrected.iter().filter(|it| !it.is_reversed).map(|it| &it.trade);
+            let trades = own.iter().map(|it| &it.trade).chain(corrected);
+            notice.total(trades.filter(|it| it.number != number))
+        };
+        self.auctions_of(day.date).map(|(auction, notice)| (auction, used(notice))).collect()
     }
 
     /// Returns the exchange's own trade with this number, if it is settled and not reversed.

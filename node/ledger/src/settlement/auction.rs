@@ -20,7 +20,6 @@ use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
 use crate::types::{
     AccountId, AccountKind, Date, DayState, InstrumentCode, Price, Quantity, Trade, TradeKind,
-    TradeNumber,
 };
 use crate::validation::text;
 
@@ -228,23 +227,6 @@ impl Ledger {
         let Some(day) = self.settlement.days.get(&notice.date) else { return Quantity(0) };
         notice.traded(&day.whole().trades_of(notice.applicant))
     }
-
-    /// Returns the quantity of an auction that other trades than `number` use up. Reversed trades do
-    /// not count, and rebooked or added trades do.
-    pub(super) fn auctioned_besides(
-        &self,
-        notice: &AuctionNotice,
-        number: TradeNumber,
-    ) -> Quantity {
-        let date = notice.date;
-        let Some(day) = self.settlement.days.get(&date) else { return Quantity(0) };
-        let mut own = day.whole().trades_of(notice.applicant);
-        own.retain(|it| self.trade_reversal(date, it.trade.number).is_none());
-        let corrected = self.corrected_trades_on(date);
-        let corrected = corrected.iter().filter(|it| !it.is_reversed).map(|it| &it.trade);
-        let trades = own.iter().map(|it| &it.trade).chain(corrected);
-        notice.total(trades.filter(|it| it.number != number))
-    }
 }
 
 impl AuctionNotice {
@@ -254,7 +236,8 @@ impl AuctionNotice {
         self.total(own.iter().map(|record| &record.trade))
     }
 
-    fn total<'a>(&self, trades: impl Iterator<Item = &'a Trade>) -> Quantity {
+    /// Returns the total quantity of those trades that belong to this auction.
+    pub(crate) fn total<'a>(&self, trades: impl Iterator<Item = &'a Trade>) -> Quantity {
         let counted = trades.filter(|trade| self.has(trade));
         // Cannot overflow: the sum is at most the day's total, which was checked when the trades
         // were accepted.

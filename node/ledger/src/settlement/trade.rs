@@ -79,7 +79,7 @@ pub(crate) struct TradeCheck<'a> {
     is_forced: bool,
     /// For each auction that a validated trade belonged to, the total quantity traded so far. The
     /// key is the auction's number.
-    auctioned: BTreeMap<u32, Quantity>,
+    pub(crate) auctioned: BTreeMap<u32, Quantity>,
 }
 
 /// The limits that apply to one instrument's trades on the day.
@@ -244,7 +244,10 @@ impl<'a> TradeCheck<'a> {
         // Leave any existing trade with this number out of the auction's total. If there is one,
         // this trade is an amendment that replaces it.
         let sum = self.auctioned.entry(number);
-        let sum = sum.or_insert_with(|| ledger.auctioned_besides(notice, trade.number));
+        let sum = sum.or_insert_with(|| {
+            let own = self.day.whole().trades_of(notice.applicant);
+            notice.total(own.iter().map(|it| &it.trade).filter(|it| it.number != trade.number))
+        });
         match sum.checked_add(trade.quantity).filter(|all| *all <= notice.quantity) {
             Some(all) => *sum = all,
             None => {

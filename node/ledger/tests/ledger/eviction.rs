@@ -301,8 +301,8 @@ fn a_start_skips_finished_days_and_payments_once_they_have_summaries() {
     disk.evict(&mut world.ledger);
     let (started, skipped) = disk.start(&whole);
     // The finished day has one batch of trades and one page of statuses. The other records are the
-    // fixture's deposits, the two payments and two instructed payments.
-    assert_eq!((skipped, started.entries_in_memory()), (2 + 21 + 4, 0));
+    // fixture's deposits, the two payments, two instructed payments and six latest receipts.
+    assert_eq!((skipped, started.entries_in_memory()), (2 + 21 + 4 + 6, 0));
     assert_eq!(
         (started.state_digest(), started.records()),
         (whole.state_digest(), whole.records())
