@@ -4,7 +4,7 @@
 //! would put the books above the bank's balance by exactly its amount. Without such a balance,
 //! only the amount of a booking by hand can reveal it.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use anyhow::Result;
 use registry_bank_statements::continuity::DatedBalance;
@@ -13,12 +13,13 @@ use registry_bank_statements::plan::Item;
 use registry_client::ReadClient;
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::GetReconciliationRequest;
+use time::Date;
 
 use super::history::{History, fits_account};
 use super::journal::{Booking, DATE_ERROR};
 
-/// Holds each credit that equals a booking under another reference, unless a closing balance shows
-/// that both payments exist. Also holds a credit, or all credits of one account, if their amount is
+/// Holds each credit that equals a booking under another reference, unless the closing balance agrees
+/// exactly with both payments. Also holds a credit, or all credits of one account, if their amount is
 /// the excess of the books over the closing balance.
 pub(super) async fn hold(
     reads: &ReadClient,
@@ -41,26 +42,15 @@ pub(super) async fn hold(
     let room_fen = room.map_or(0, |room| room.fen);
     let whole_excess_fen = planned(items) - room_fen;
 
-    for item in items.iter_mut().filter(|item| item.outcome.is_booking()) {
-        let is_twin = |it: &&Booking| {
-            let is_by_hand = !it.is_imported && it.instruction.is_none();
-            // A bank dates an evening's or a weekend's payment on its next working day.
-            let is_early = it.bank_date.is_none()
-                && item.entry.date - it.date <= DATE_ERROR
-                && history.agreed() < Some(it.date);
-            let is_near = it.can_be_of(item.entry.date) || (is_by_hand && is_early);
-            let is_in_doubt = match room.filter(|_| is_covered(item)) {
-                Some(room) => whole_excess_fen > 0 || it.latest_date() > room.date,
-                None => is_by_hand,
-            };
-            is_in_doubt && is_near && fits_account(it, item)
-        };
-        if let Some(&Booking { event, .. }) =
-            history.journal.with_amount(item.entry.fen).find(is_twin)
-        {
-            item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event });
+    hold_twins(items, history, |booking, item| {
+        match room.filter(|it| item.entry.date <= it.date) {
+            Some(room) if booking.latest_date() <= room.date => {
+                whole_excess_fen > 0 || (whole_excess_fen < 0 && booking.may_be_by_hand())
+            }
+            Some(_) => true,
+            None => booking.may_be_by_hand(),
         }
-    }
+    });
 
     // A credit that was just held may or may not be a part of the excess.
     let planned_fen = planned(items);
@@ -76,6 +66,52 @@ pub(super) async fn hold(
         }
     }
     Ok(())
+}
+
+/// Holds the credits that have the amount, account and date of a booking under another reference.
+/// `is_in_doubt` says whether the balances allow that booking to be that credit.
+fn hold_twins(
+    items: &mut [Item<'_>],
+    history: &History,
+    is_in_doubt: impl Fn(&Booking, &Item<'_>) -> bool,
+) {
+    // A bank dates an evening's or a weekend's payment on its next working day. Until a bank's
+    // account is registered, its imported payments look like undated bookings by hand.
+    let is_early = |booking: &Booking, date: Date| {
+        history.settlement_account.is_some()
+            && booking.bank_date.is_none()
+            && date - booking.date <= DATE_ERROR
+            && history.agreed().is_none_or(|agreed| !(booking.date..date).contains(&agreed))
+    };
+    let mut credits: Vec<_> = items
+        .iter_mut()
+        .filter(|it| {
+            it.entry.fen > 0 && (it.outcome.is_booking() || it.outcome == Outcome::Skipped)
+        })
+        .collect();
+    credits.sort_by_key(|it| (it.outcome.is_booking(), it.account.is_none()));
+    let mut explained = HashSet::new();
+    for item in credits {
+        let twin = history.journal.with_amount(item.entry.fen).find(|it| {
+            (it.can_be_of(item.entry.date) || is_early(it, item.entry.date))
+                && fits_account(it, item)
+                && is_in_doubt(it, item)
+                && !explained.contains(&it.event)
+        });
+        let Some(twin) = twin else { continue };
+        // Of equal credits to one account, it does not matter which one the booking is.
+        if item.outcome == Outcome::Skipped
+            || (twin.account.is_some() && twin.account == item.account)
+        {
+            explained.insert(twin.event);
+        }
+        if item.outcome.is_booking() {
+            let (event, date) = (twin.event, twin.date);
+            let reference = twin.reference.clone().unwrap_or_default();
+            item.outcome =
+                Outcome::Review(ReviewReason::PossiblyMistyped { event, date, reference });
+        }
+    }
 }
 
 /// Returns how much of the closing balance the books still lack.

@@ -42,12 +42,12 @@ pub(super) struct Booking {
     pub(super) fen: i64,
     /// `None` if the money belongs to a control account, such as suspense.
     pub(super) account: Option<u64>,
-    reference: Option<String>,
+    pub(super) reference: Option<String>,
     /// The date in the bank's own books, if the booking or its reference stated it.
     pub(super) bank_date: Option<Date>,
     pub(super) is_reversed: bool,
     /// Whether a statement of the settlement account was its source, so that its reference is right.
-    pub(super) is_imported: bool,
+    is_imported: bool,
     /// The settlement day and the held trade, if this is a confirmed payment between banks.
     pub(super) instruction: Option<(String, u64)>,
 }
@@ -65,6 +65,11 @@ impl Booking {
             is_imported: false,
             instruction: None,
         }
+    }
+
+    /// Returns whether a clerk may have typed this payment's reference.
+    pub(super) fn may_be_by_hand(&self) -> bool {
+        !self.is_imported && self.instruction.is_none()
     }
 
     /// Returns the latest date that the payment can have in the bank's books.
@@ -131,7 +136,7 @@ impl Journal {
         // An equal amount may have been booked by hand some days before the bank's date.
         let early = oldest
             .saturating_sub(DATE_ERROR)
-            .max(agreed.and_then(Date::next_day).unwrap_or(Date::MIN));
+            .max(agreed.filter(|it| *it < oldest).and_then(Date::next_day).unwrap_or(Date::MIN));
         if last_equal_event > 0
             && !is_next_before(&reads, bank, last_equal_event - 1, early).await?
         {

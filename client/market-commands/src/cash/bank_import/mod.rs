@@ -131,11 +131,13 @@ impl Import {
         Ok(page.stamp(registry_presentation::views::stamp(booker.stamp.or(history.stamp))))
     }
 
-    /// Returns the account that the statements are for, or an empty text if they do not state it.
+    /// Returns the account that the statements are for, or an empty text if that is unknown.
     /// Fails if the bank's earlier payments were for another account.
     fn bank_account(&self, statements: &[Statement], known: Option<&str>) -> Result<String> {
         let stated = statements.iter().find_map(|of| Some((of.shown_account()?, &of.position)));
-        let Some((account, position)) = stated else { return Ok(String::new()) };
+        let Some((account, position)) = stated else {
+            return Ok(known.unwrap_or_default().to_owned());
+        };
         // Banks group the digits of an account number in different ways.
         let account =
             account.replace(|letter: char| !letter.is_alphanumeric() && letter != '*', "");
