@@ -117,8 +117,8 @@ const UNSPLIT_BATCH: &str = "This is the total of a batch, whose payments may al
     together with the file that lists all of them. Do not book the total.";
 const OUTSIDE_PERIOD: &str = "The entry's date is outside the statement's period, or has not begun. Import the \
     statement of that date when the bank issues it.";
-const UNEXPLAINED_DEBIT: &str = "No withdrawal or payout in the registry has this debit's amount and date. Check whether a withdrawal \
-    was confirmed on an earlier day. If the debit is a charge, the bank must refund it.";
+const UNEXPLAINED_DEBIT: &str = "No withdrawal or payout in the registry has this debit's amount and date. If its withdrawal \
+    was confirmed on an earlier day, use --skip. If the debit is a charge, the bank must refund it.";
 
 impl ReviewReason {
     /// Returns the reason code and its explanation. No explanation may suggest a booking without
@@ -178,10 +178,11 @@ impl ReviewReason {
                 "POSSIBLY_BOOKED",
                 sentence!(
                     "Event {event} booked an equal amount on {date}, under the reference \
-                     \"{reference}\". If the bank has no payment with that reference, it is \
-                     this payment: leave one entry out with --skip, or have officers reverse that \
-                     event and import again. Otherwise this is a new payment: book it with its \
-                     --bank-reference and --bank-date."
+                     \"{reference}\". That is this payment if the bank has no payment with that \
+                     reference, and you have skipped no other entry for it. Then have officers \
+                     reverse that event and import again, or leave this entry out of every import \
+                     with --skip. Otherwise book this payment with its --bank-reference and \
+                     --bank-date."
                 ),
             ),
             Self::PossiblySettlement { day } => (

@@ -174,7 +174,7 @@ impl Ledger {
         let deposited = deposited.checked_add(amount).ok_or_else(|| overflow(FIELD))?;
         balance.available = balance.available.checked_add(amount).ok_or_else(|| overflow(FIELD))?;
 
-        self.receive(bank, amount, deposited);
+        self.set_deposited(bank, deposited);
         if let Some(holder) = self.balances_mut(account) {
             holder.set_cash(bank, balance);
         }

@@ -25,7 +25,8 @@ pub struct BankEntry {
     pub bank: BankId,
     /// The date on which the bank booked the payment.
     pub date: Date,
-    /// The number of the settlement account. Empty if it is unknown.
+    /// The number of the settlement account. It is `*` if the payment comes from a statement that
+    /// does not show it, and empty if the payment comes from no statement.
     pub account: String,
 }
 
@@ -44,7 +45,10 @@ impl Ledger {
         booking: &Command,
     ) -> Result<Receipt, Rejection> {
         const DATE: &str = "bank_entry.date";
-        let BankEntry { bank, date, account } = at_bank.clone();
+        let BankEntry { bank, date, mut account } = at_bank.clone();
+        if account == "*" && !self.replays(OldRule::PaymentsAreUnnumbered) {
+            account.clear();
+        }
         let age_days = day_number(self.today()).saturating_sub(day_number(date));
         if age_days < 0 {
             return Err(Rejection::new(Reason::FutureDay, DATE, messages::bank_date_ahead(date)));

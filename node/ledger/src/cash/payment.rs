@@ -161,28 +161,31 @@ impl Ledger {
             clippy::wildcard_enum_match_arm,
             reason = "no other command books a payment, nor will one unless it is named here"
         )]
-        let (bank, payment) = match booking {
-            Command::Deposit { account, bank, .. } => {
+        let (bank, incoming, payment) = match booking {
+            Command::Deposit { account, bank, amount } => {
                 let booked_as = BookedAs::Account { account: *account };
-                (*bank, self.new_payment(*bank, reference, booked_as)?)
+                (*bank, Some(*amount), self.new_payment(*bank, reference, booked_as)?)
             }
             Command::DepositToSuspense { bank, amount, .. } => {
                 let booked_as = BookedAs::Suspense { left: *amount };
-                (*bank, self.new_payment(*bank, reference, booked_as)?)
+                (*bank, Some(*amount), self.new_payment(*bank, reference, booked_as)?)
             }
-            Command::FundReserve { bank, .. } => {
-                (*bank, self.new_payment(*bank, reference, BookedAs::Reserve {})?)
+            Command::FundReserve { bank, amount, .. } => {
+                (*bank, Some(*amount), self.new_payment(*bank, reference, BookedAs::Reserve {})?)
             }
             Command::AllocateSuspense { bank, amount, .. }
             | Command::ReturnSuspense { bank, amount, .. } => {
-                (*bank, self.less_in_suspense(*bank, reference, *amount)?)
+                (*bank, None, self.less_in_suspense(*bank, reference, *amount)?)
             }
             _ => {
                 let message = messages::reference_not_used(FIELD);
                 return Err(Rejection::new(Reason::Malformed, FIELD, message));
             }
         };
-        let receipt = self.execute_command(entry, booking)?;
+        let receipt = match incoming {
+            Some(amount) => self.receive(entry, bank, amount, booking)?,
+            None => self.execute_command(entry, booking)?,
+        };
 
         self.store_payment(bank, reference, payment);
         let reference = reference.as_str().to_owned();

@@ -1,30 +1,48 @@
-//! Remembers when each bank last received each amount.
+//! Remembers when each amount was last booked by hand at each bank.
 //!
 //! A payment that a clerk has booked under a wrong reference can be found only by its amount. With
 //! this index, an import reads the bank's earlier events only if it has such an amount.
 
 use super::record::LatestReceipt;
+use crate::command::Command;
+use crate::entry::Entry;
 use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::rejection::Rejection;
 use crate::replay::OldRule;
 use crate::types::{BankId, Fen};
 
 impl Ledger {
-    /// Returns an event after which the bank has received none of these amounts.
+    /// Returns an event after which this amount was not booked by hand at the bank.
     #[must_use]
-    pub fn last_receipt_of(&self, bank: BankId, amounts: &[Fen]) -> u64 {
-        let events = amounts.iter().filter_map(|it| self.latest_receipt(bank, it.0.unsigned_abs()));
-        events.fold(self.last_unindexed_event(bank), u64::max)
+    pub fn last_receipt_of(&self, bank: BankId, amount: Fen) -> u64 {
+        let latest = self.latest_receipt(bank, amount.0.unsigned_abs());
+        latest.unwrap_or_else(|| self.last_unindexed_event(bank))
     }
 
-    /// Records the incoming payment that the next event books. `deposited` is the bank's new total.
-    pub(super) fn receive(&mut self, bank: BankId, amount: Fen, deposited: Fen) {
-        if !self.replays(OldRule::PaymentsAreUnnumbered) {
-            if self.latest_receipt(bank, 0).is_none() {
-                self.put(LatestReceipt(bank, 0), self.last_unindexed_event(bank));
-            }
-            self.put(LatestReceipt(bank, amount.0.unsigned_abs()), self.next_event());
+    /// Executes a command that books an incoming payment, and records its amount unless the payment
+    /// comes from a statement.
+    pub(super) fn receive(
+        &mut self,
+        entry: &Entry,
+        bank: BankId,
+        amount: Fen,
+        booking: &Command,
+    ) -> Result<Receipt, Rejection> {
+        let (event, unindexed) = (self.next_event(), self.last_unindexed_event(bank));
+        let receipt = self.execute_command(entry, booking)?;
+        if self.replays(OldRule::PaymentsAreUnnumbered) {
+            return Ok(receipt);
         }
-        self.set_deposited(bank, deposited);
+
+        if self.latest_receipt(bank, 0).is_none() {
+            self.put(LatestReceipt(bank, 0), unindexed);
+        }
+        if !matches!(&entry.command, Command::Dated { at_bank, .. } if !at_bank.account.is_empty())
+        {
+            self.put(LatestReceipt(bank, amount.0.unsigned_abs()), event);
+        }
+        Ok(receipt)
     }
 
     fn latest_receipt(&self, bank: BankId, fen: u64) -> Option<u64> {

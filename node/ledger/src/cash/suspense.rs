@@ -28,7 +28,7 @@ impl Ledger {
             ..control_accounts
         };
 
-        self.receive(bank, amount, deposited);
+        self.set_deposited(bank, deposited);
         self.set_control_accounts(bank, control_accounts);
         let postings = vec![
             into_control_account(bank, CashControl::Suspense, amount),

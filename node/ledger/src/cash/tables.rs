@@ -67,8 +67,8 @@ tables! {
     PaddedReference(payment: PaymentKey) in padded_references: Archive<record::PaddedReference, String>;
     /// The account that a bank's latest payment with an account has named.
     SettlementAccount(bank: BankId) in settlement_accounts: BTreeMap<BankId, String>;
-    /// The latest event that booked an incoming payment of this amount. The amount 0 has the event
-    /// up to which the bank's payments are not recorded here.
+    /// The latest event that booked an incoming payment of this amount by hand. The amount 0 has the
+    /// event up to which the bank's payments are not recorded here.
     LatestReceipt(bank: BankId, fen: u64) in latest_receipts: Archive<record::LatestReceipt, u64>;
     /// A bank's last report for a date, and the actor that submitted it.
     DatedReport(bank: BankId, date: Date)

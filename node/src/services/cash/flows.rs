@@ -119,13 +119,13 @@ pub(in crate::services) async fn find_payments(
         if amounts.len() > PAYMENT_SEARCH_LIMIT {
             return fields::too_long(field, amounts.len(), PAYMENT_SEARCH_LIMIT, "entries");
         }
-        let amounts: Vec<Fen> =
-            amounts.iter().map(|it| parse_yuan(it, field)).collect::<Result<_, _>>()?;
+        let last_equal =
+            amounts.iter().map(|it| Ok(ledger.last_receipt_of(bank, parse_yuan(it, field)?)));
         Ok(proto::FindPaymentsReply {
             stamp: None,
             payments: payments.collect(),
             last_reversed_event: ledger.last_reversed_event(),
-            last_equal_event: ledger.last_receipt_of(bank, &amounts),
+            last_equal_events: last_equal.collect::<Result<_, registry_ledger::Rejection>>()?,
         })
     };
     let (stamp, reply) = gateway.read(message.consistency, find).await?;

@@ -27,7 +27,7 @@ pub(super) struct Booker {
     registry: RegistryClient,
     bank_client: BankClient,
     bank: u32,
-    /// The number of the settlement account, if the statements state it.
+    /// The number of the settlement account, as far as it is known.
     bank_account: String,
     /// The response metadata of the most recent write.
     pub(super) stamp: Option<Stamp>,

@@ -18,9 +18,9 @@ use time::Date;
 use super::history::{History, fits_account};
 use super::journal::{Booking, DATE_ERROR};
 
-/// Holds each credit that equals a booking under another reference, unless the closing balance agrees
-/// exactly with both payments. Also holds a credit, or all credits of one account, if their amount is
-/// the excess of the books over the closing balance.
+/// Holds each credit that equals a booking by hand under another reference. An equal imported payment
+/// counts only if the books would exceed the closing balance. Also holds a credit, or all credits of
+/// one account, if their amount is that excess.
 pub(super) async fn hold(
     reads: &ReadClient,
     bank_id: u32,
@@ -42,15 +42,7 @@ pub(super) async fn hold(
     let room_fen = room.map_or(0, |room| room.fen);
     let whole_excess_fen = planned(items) - room_fen;
 
-    hold_twins(items, history, |booking, item| {
-        match room.filter(|it| item.entry.date <= it.date) {
-            Some(room) if booking.latest_date() <= room.date => {
-                whole_excess_fen > 0 || (whole_excess_fen < 0 && booking.may_be_by_hand())
-            }
-            Some(_) => true,
-            None => booking.may_be_by_hand(),
-        }
-    });
+    hold_twins(items, history, whole_excess_fen > 0);
 
     // A credit that was just held may or may not be a part of the excess.
     let planned_fen = planned(items);
@@ -69,33 +61,29 @@ pub(super) async fn hold(
 }
 
 /// Holds the credits that have the amount, account and date of a booking under another reference.
-/// `is_in_doubt` says whether the balances allow that booking to be that credit.
-fn hold_twins(
-    items: &mut [Item<'_>],
-    history: &History,
-    is_in_doubt: impl Fn(&Booking, &Item<'_>) -> bool,
-) {
-    // A bank dates an evening's or a weekend's payment on its next working day. Until a bank's
-    // account is registered, its imported payments look like undated bookings by hand.
+fn hold_twins(items: &mut [Item<'_>], history: &History, has_excess: bool) {
+    // A bank dates an evening's or a weekend's payment on its next working day.
     let is_early = |booking: &Booking, date: Date| {
-        history.settlement_account.is_some()
-            && booking.bank_date.is_none()
+        booking.bank_date.is_none()
             && date - booking.date <= DATE_ERROR
             && history.agreed().is_none_or(|agreed| !(booking.date..date).contains(&agreed))
     };
+    // A clerk who sees that a doubtful settlement payment is a deposit must learn of its booking.
+    let is_new = |outcome: &Outcome| {
+        outcome.is_booking()
+            || matches!(outcome, Outcome::Review(ReviewReason::PossiblySettlement { .. }))
+    };
     let mut credits: Vec<_> = items
         .iter_mut()
-        .filter(|it| {
-            it.entry.fen > 0 && (it.outcome.is_booking() || it.outcome == Outcome::Skipped)
-        })
+        .filter(|it| it.entry.fen > 0 && (is_new(&it.outcome) || it.outcome == Outcome::Skipped))
         .collect();
-    credits.sort_by_key(|it| (it.outcome.is_booking(), it.account.is_none()));
+    credits.sort_by_key(|it| (is_new(&it.outcome), it.account.is_none()));
     let mut explained = HashSet::new();
     for item in credits {
         let twin = history.journal.with_amount(item.entry.fen).find(|it| {
             (it.can_be_of(item.entry.date) || is_early(it, item.entry.date))
                 && fits_account(it, item)
-                && is_in_doubt(it, item)
+                && (history.journal.is_by_hand(it) || (has_excess && item.outcome.is_booking()))
                 && !explained.contains(&it.event)
         });
         let Some(twin) = twin else { continue };
@@ -105,7 +93,7 @@ fn hold_twins(
         {
             explained.insert(twin.event);
         }
-        if item.outcome.is_booking() {
+        if is_new(&item.outcome) {
             let (event, date) = (twin.event, twin.date);
             let reference = twin.reference.clone().unwrap_or_default();
             item.outcome =

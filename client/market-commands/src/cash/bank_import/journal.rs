@@ -3,7 +3,7 @@
 //!
 //! No booking of an entry is much older than the entry, so an import reads only the events of its own
 //! period. The ledger says which references and amounts were booked earlier. A list of new credits
-//! without balances needs no events at all, unless the period has a payment of an equal amount.
+//! without balances needs no events at all, unless an equal amount was recently booked by hand.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::RangeInclusive;
@@ -22,6 +22,8 @@ use registry_client::sample::BEIJING;
 use registry_client::{ClientError, ReadClient};
 use time::macros::format_description;
 use time::{Date, Duration, OffsetDateTime};
+
+use super::UNSHOWN_ACCOUNT;
 
 /// Maximum delay between a bank's payment of a withdrawal and its confirmation. A week covers the
 /// longest public holiday.
@@ -46,7 +48,7 @@ pub(super) struct Booking {
     /// The date in the bank's own books, if the booking or its reference stated it.
     pub(super) bank_date: Option<Date>,
     pub(super) is_reversed: bool,
-    /// Whether a statement of the settlement account was its source, so that its reference is right.
+    /// Whether its event shows that it was booked from a statement.
     is_imported: bool,
     /// The settlement day and the held trade, if this is a confirmed payment between banks.
     pub(super) instruction: Option<(String, u64)>,
@@ -65,11 +67,6 @@ impl Booking {
             is_imported: false,
             instruction: None,
         }
-    }
-
-    /// Returns whether a clerk may have typed this payment's reference.
-    pub(super) fn may_be_by_hand(&self) -> bool {
-        !self.is_imported && self.instruction.is_none()
     }
 
     /// Returns the latest date that the payment can have in the bank's books.
@@ -95,6 +92,8 @@ pub(super) struct Journal {
     /// The events up to this number were skipped.
     skipped: u64,
     last_event: u64,
+    /// For each imported amount, an event after which it was not booked by hand.
+    last_by_hand: HashMap<i64, u64>,
     pub(super) events_read: u64,
     /// The stored bookings, keyed by event number.
     bookings: BTreeMap<u64, Booking>,
@@ -127,8 +126,9 @@ impl Journal {
         let wanted =
             references.iter().cloned().chain(entries().flat_map(nearby_dated_references)).collect();
         let credits = entries().map(|entry| entry.fen).filter(|fen| *fen > 0).collect();
-        let Found { booked, last_reversed_event, last_equal_event } =
+        let Found { booked, last_reversed_event, last_by_hand } =
             find_bookings(&reads, bank, wanted, credits).await?;
+        let last_equal_event = last_by_hand.values().copied().max().unwrap_or_default();
         let oldest = entries().map(|entry| entry.date).min().unwrap_or(Date::MAX);
         // A reference that is used again is judged by the bookings since the books last agreed.
         let is_reused = booked.iter().any(|booking| booking.date < oldest);
@@ -148,6 +148,7 @@ impl Journal {
             bank,
             skipped,
             last_event: skipped,
+            last_by_hand,
             events_read: 0,
             bookings: BTreeMap::new(),
             by_reference: references
@@ -201,8 +202,8 @@ impl Journal {
                 (Some(What::PaymentDated(payment)), Some(booking)) => {
                     booking.bank_date = Some(parse_date(&payment.bank_date)?);
                     self.has_bank_dates = true;
-                    if !payment.bank_account.is_empty() {
-                        booking.is_imported = true;
+                    booking.is_imported = !payment.bank_account.is_empty();
+                    if booking.is_imported && payment.bank_account != UNSHOWN_ACCOUNT {
                         self.bank_account = Some(payment.bank_account.clone());
                     }
                 }
@@ -281,6 +282,13 @@ impl Journal {
         events.map(|event| &self.bookings[event]).filter(|booking| !booking.is_reversed)
     }
 
+    /// Returns whether a clerk may have typed the reference of a booking with an imported amount.
+    pub(super) fn is_by_hand(&self, booking: &Booking) -> bool {
+        Some(&booking.event) <= self.last_by_hand.get(&booking.fen)
+            && !booking.is_imported
+            && booking.instruction.is_none()
+    }
+
     /// Returns the payout that explains a debit. Each payout explains only one debit.
     pub(super) fn take_payout(&mut self, fen: i64, date: Date) -> Option<&Booking> {
         let events = self.by_amount.get_mut(&fen)?;
@@ -309,8 +317,7 @@ struct Found {
     /// entry's amount.
     booked: Vec<Booking>,
     last_reversed_event: u64,
-    /// No later event has booked one of the amounts.
-    last_equal_event: u64,
+    last_by_hand: HashMap<i64, u64>,
 }
 
 async fn find_bookings(
@@ -322,15 +329,16 @@ async fn find_bookings(
     let (mut bookings, mut found) = (BTreeMap::new(), Found::default());
     let (mut references, mut credits) = (references.into_iter(), credits.into_iter());
     while references.len() + credits.len() > 0 {
+        let amounts: Vec<i64> = credits.by_ref().take(REFERENCES_PER_CALL).collect();
         let request = FindPaymentsRequest {
             bank_id,
             bank_references: references.by_ref().take(REFERENCES_PER_CALL).collect(),
-            amounts_yuan: credits.by_ref().take(REFERENCES_PER_CALL).map(format_fen).collect(),
+            amounts_yuan: amounts.iter().copied().map(format_fen).collect(),
             ..Default::default()
         };
         let reply = reads.find_payments(request).await?;
         found.last_reversed_event = reply.last_reversed_event;
-        found.last_equal_event = found.last_equal_event.max(reply.last_equal_event);
+        found.last_by_hand.extend(amounts.into_iter().zip(reply.last_equal_events));
         for payment in reply.payments {
             let booking = Booking::new(payment.event, day(payment.booked_at_ms)?, i64::MAX);
             bookings.insert(

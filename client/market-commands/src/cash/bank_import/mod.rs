@@ -36,6 +36,10 @@ use self::booking::Booker;
 use self::history::History;
 use self::settlement::{Instructions, is_new};
 
+/// The bank account of a payment whose statement does not show it. A booking by hand has no account
+/// at all, so later imports can tell the two apart.
+const UNSHOWN_ACCOUNT: &str = "*";
+
 #[derive(Debug, Args)]
 pub struct Import {
     /// Statements of one bank, in any order: CSV, xlsx, xls, camt XML or zip.
@@ -131,12 +135,12 @@ impl Import {
         Ok(page.stamp(registry_presentation::views::stamp(booker.stamp.or(history.stamp))))
     }
 
-    /// Returns the account that the statements are for, or an empty text if that is unknown.
+    /// Returns the account that the statements are for, or `UNSHOWN_ACCOUNT` if that is unknown.
     /// Fails if the bank's earlier payments were for another account.
     fn bank_account(&self, statements: &[Statement], known: Option<&str>) -> Result<String> {
         let stated = statements.iter().find_map(|of| Some((of.shown_account()?, &of.position)));
         let Some((account, position)) = stated else {
-            return Ok(known.unwrap_or_default().to_owned());
+            return Ok(known.unwrap_or(UNSHOWN_ACCOUNT).to_owned());
         };
         // Banks group the digits of an account number in different ways.
         let account =
