@@ -50,7 +50,7 @@ pub enum ReviewReason {
     BookedUnderOtherReference { reference: String },
     BookedAndReversed { event: u64 },
     PossiblyBooked { event: u64 },
-    PossiblyMistyped { event: u64, date: Date, reference: String },
+    PossiblyMistyped { event: u64, date: Date, account: Option<u64>, reference: String },
     PossiblySettlement { day: Date },
     OutsidePeriod,
     PeriodReconciled { reported: Date },
@@ -144,8 +144,9 @@ impl ReviewReason {
                 "BOOKED_DIFFERENTLY",
                 sentence!(
                     "Event {event} booked this reference with another amount, account or date. \
-                     If that booking is wrong, ask the officers to reverse it with `cash reverse`, \
-                     and then book the payment correctly. Only if the bank confirms a second \
+                     If that booking is wrong, ask the officers to reverse it with `cash reverse`. \
+                     Then import the statements since its day again without --skip, because it may \
+                     stand for another payment. Only if the bank confirms a second \
                      payment, book it with --bank-reference REFERENCE@YYYY-MM-DD and --bank-date."
                 ),
             ),
@@ -159,7 +160,7 @@ impl ReviewReason {
             Self::BookedAndReversed { event } => (
                 "BOOKED_AND_REVERSED",
                 sentence!(
-                    "Event {event} booked this payment, and officers have reversed it. It may have \
+                    "Event {event} booked this reference, and officers have reversed it. It may have \
                      been a duplicate. Only if the bank still has the money and no other reference \
                      has booked it, book it again with its --bank-reference and --bank-date."
                 ),
@@ -174,17 +175,17 @@ impl ReviewReason {
                      deposit` if its owner is unknown."
                 ),
             ),
-            Self::PossiblyMistyped { event, date, reference } => (
-                "POSSIBLY_BOOKED",
-                sentence!(
-                    "Event {event} booked an equal amount on {date}, under the reference \
-                     \"{reference}\". That is this payment if the bank has no payment with that \
-                     reference, and you have skipped no other entry for it. Then have officers \
-                     reverse that event and import again, or leave this entry out of every import \
-                     with --skip. Otherwise book this payment with its --bank-reference and \
-                     --bank-date."
-                ),
-            ),
+            Self::PossiblyMistyped { event, date, account, reference } => {
+                let account = account.map_or_else(|| "-".to_owned(), |it| it.to_string());
+                let explanation = sentence!(
+                    "On {date}, event {event} booked an equal amount for account {account}, under \
+                     the reference \"{reference}\". If the bank has that reference with this \
+                     amount, import both statements together. Otherwise compare the payers. If the \
+                     event is this payment, have officers reverse it, and import again. If it is \
+                     not, book this payment with its --bank-reference and --bank-date."
+                );
+                ("POSSIBLY_BOOKED", explanation)
+            }
             Self::PossiblySettlement { day } => (
                 "POSSIBLY_SETTLEMENT",
                 sentence!(

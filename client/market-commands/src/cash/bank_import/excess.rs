@@ -62,12 +62,22 @@ pub(super) async fn hold(
 
 /// Holds the credits that have the amount, account and date of a booking under another reference.
 fn hold_twins(items: &mut [Item<'_>], history: &History, has_excess: bool) {
-    // A bank dates an evening's or a weekend's payment on its next working day.
-    let is_early = |booking: &Booking, date: Date| {
-        booking.bank_date.is_none()
-            && date - booking.date <= DATE_ERROR
-            && history.agreed().is_none_or(|agreed| !(booking.date..date).contains(&agreed))
+    // A bank dates an evening's or a weekend's payment on its next working day, and a clerk may give
+    // the payer's date. A balance that agreed between the two dates shows two payments.
+    let is_near = |booking: &Booking, date: Date| {
+        let booked = booking.latest_date();
+        let between = booked.min(date)..booked.max(date);
+        (date - booked).abs() <= DATE_ERROR
+            && history.agreed().is_none_or(|it| !between.contains(&it))
     };
+    // A mistyped reference can be that of another entry.
+    let disputed = items.iter().filter_map(|item| match item.outcome {
+        Outcome::Review(ReviewReason::BookedDifferently { event }) => {
+            history.journal.booking(event)
+        }
+        _ => None,
+    });
+    let disputed: Vec<&Booking> = disputed.collect();
     // A clerk who sees that a doubtful settlement payment is a deposit must learn of its booking.
     let is_new = |outcome: &Outcome| {
         outcome.is_booking()
@@ -80,10 +90,13 @@ fn hold_twins(items: &mut [Item<'_>], history: &History, has_excess: bool) {
     credits.sort_by_key(|it| (is_new(&it.outcome), it.account.is_none()));
     let mut explained = HashSet::new();
     for item in credits {
-        let twin = history.journal.with_amount(item.entry.fen).find(|it| {
-            (it.can_be_of(item.entry.date) || is_early(it, item.entry.date))
+        let (fen, date) = (item.entry.fen, item.entry.date);
+        let disputed = disputed.iter().copied().filter(|it| it.fen == fen);
+        let twin = history.journal.with_amount(fen).chain(disputed).find(|it| {
+            let is_by_hand = history.journal.is_by_hand(it);
+            (it.can_be_of(date) || (is_by_hand && is_near(it, date)))
                 && fits_account(it, item)
-                && (history.journal.is_by_hand(it) || (has_excess && item.outcome.is_booking()))
+                && (is_by_hand || (has_excess && item.outcome.is_booking()))
                 && !explained.contains(&it.event)
         });
         let Some(twin) = twin else { continue };
@@ -94,10 +107,12 @@ fn hold_twins(items: &mut [Item<'_>], history: &History, has_excess: bool) {
             explained.insert(twin.event);
         }
         if is_new(&item.outcome) {
-            let (event, date) = (twin.event, twin.date);
-            let reference = twin.reference.clone().unwrap_or_default();
-            item.outcome =
-                Outcome::Review(ReviewReason::PossiblyMistyped { event, date, reference });
+            item.outcome = Outcome::Review(ReviewReason::PossiblyMistyped {
+                event: twin.event,
+                date: twin.date,
+                account: twin.account,
+                reference: twin.reference.clone().unwrap_or_default(),
+            });
         }
     }
 }

@@ -282,6 +282,10 @@ impl Journal {
         events.map(|event| &self.bookings[event]).filter(|booking| !booking.is_reversed)
     }
 
+    pub(super) fn booking(&self, event: u64) -> Option<&Booking> {
+        self.bookings.get(&event)
+    }
+
     /// Returns whether a clerk may have typed the reference of a booking with an imported amount.
     pub(super) fn is_by_hand(&self, booking: &Booking) -> bool {
         Some(&booking.event) <= self.last_by_hand.get(&booking.fen)
