@@ -32,6 +32,7 @@ topic! { bank_import:
     a_statement_of_another_account_is_refused
     a_wrong_confirmation_creates_no_money
     an_import_reads_no_earlier_payment
+    an_instruction_booked_as_a_deposit_is_noticed
     an_undated_booking_explains_only_one_credit
     only_the_bank_books_a_statement
     payments_are_booked_exactly_once

@@ -52,6 +52,7 @@ pub enum ReviewReason {
     PossiblyBooked { event: u64 },
     PossiblyMistyped { event: u64, date: Date, account: Option<u64>, reference: String },
     PossiblySettlement { day: Date },
+    InstructionBooked { number: String },
     OutsidePeriod,
     PeriodReconciled { reported: Date },
     ExceedsBalance,
@@ -136,8 +137,9 @@ impl ReviewReason {
             Self::UnconfirmedWithdrawal { withdrawal } => (
                 "UNCONFIRMED_WITHDRAWAL",
                 sentence!(
-                    "The open withdrawal {withdrawal} has the same amount. If this debit paid it, \
-                     the bank must run `cash confirm-withdrawal` and must not pay it again."
+                    "The open withdrawal {withdrawal} has the same amount. Check which withdrawal \
+                     this debit paid. If it paid this one, run `cash confirm-withdrawal`, and do not \
+                     pay it again. If it paid a confirmed one, use --skip."
                 ),
             ),
             Self::BookedDifferently { event } => (
@@ -178,7 +180,7 @@ impl ReviewReason {
             Self::PossiblyMistyped { event, date, account, reference } => {
                 let account = account.map_or_else(|| "-".to_owned(), |it| it.to_string());
                 let explanation = sentence!(
-                    "On {date}, event {event} booked an equal amount for account {account}, under \
+                    "Event {event} booked an equal amount for {date} and account {account}, under \
                      the reference \"{reference}\". If the bank has that reference with this \
                      amount, import both statements together. Otherwise compare the payers. If the \
                      event is this payment, have officers reverse it, and import again. If it is \
@@ -193,6 +195,13 @@ impl ReviewReason {
                      counted. If `cash instructions` lists it, confirm it with `cash \
                      confirm-instruction` and import again. Leave further parts out with --skip. \
                      Book a credit by hand only if it is new money."
+                ),
+            ),
+            Self::InstructionBooked { number } => (
+                "BOOKED_DIFFERENTLY",
+                sentence!(
+                    "This entry pays instruction {number}, which is already counted, but it is also \
+                     booked as new money. Have officers reverse that booking, and import again."
                 ),
             ),
             Self::ExceedsBalance => (

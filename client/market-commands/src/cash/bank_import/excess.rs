@@ -109,7 +109,7 @@ fn hold_twins(items: &mut [Item<'_>], history: &History, has_excess: bool) {
         if is_new(&item.outcome) {
             item.outcome = Outcome::Review(ReviewReason::PossiblyMistyped {
                 event: twin.event,
-                date: twin.date,
+                date: twin.latest_date(),
                 account: twin.account,
                 reference: twin.reference.clone().unwrap_or_default(),
             });

@@ -23,8 +23,8 @@ const BANK_DATE_AGE_LIMIT: Duration = Duration::days(366);
 pub(super) struct History {
     pub(super) journal: Journal,
     pub(super) settlement_account: Option<String>,
-    /// The number and amount of each open withdrawal.
-    open_withdrawals: Vec<(u64, i64)>,
+    /// The number, amount and day of request of each open withdrawal.
+    open_withdrawals: Vec<(u64, i64, Date)>,
     pub(super) open_instructions: Vec<InterbankInstruction>,
     pub(super) reported: Option<DatedBalance>,
     /// The bank's last reported balance minus the registry's books for that date.
@@ -55,7 +55,8 @@ impl History {
         }
         let mut open_withdrawals = Vec::new();
         for open in reads.all_withdrawals(bank, 0, Consistency::Linearizable).await? {
-            open_withdrawals.push((open.withdrawal_id, parse_fen(&open.amount_yuan)?));
+            let (fen, requested) = (parse_fen(&open.amount_yuan)?, day(open.requested_at_ms)?);
+            open_withdrawals.push((open.withdrawal_id, fen, requested));
         }
 
         let agreed = reported.filter(|_| difference_fen == Some(0)).map(|report| report.date);
@@ -182,16 +183,21 @@ impl History {
     /// Finds a payout or an open withdrawal with the same amount as the debit. Each of them is
     /// matched with at most one debit of the import.
     fn explain_debit(&mut self, fen: i64, date: Date) -> Outcome {
-        if let Some(payout) = self.journal.take_payout(-fen, date) {
+        // A later confirmation may be that of a later debit, and must not hide an open withdrawal.
+        let may_be_later = !self
+            .open_withdrawals
+            .iter()
+            .any(|&(_, open, requested)| open == fen && requested <= date);
+        if let Some(payout) = self.journal.take_payout(-fen, date, may_be_later) {
             return if payout.instruction.is_some() {
                 Outcome::Settlement
             } else {
                 Outcome::PaidOut
             };
         }
-        Outcome::Review(match self.open_withdrawals.iter().position(|(_, open)| *open == fen) {
+        Outcome::Review(match self.open_withdrawals.iter().position(|(_, open, _)| *open == fen) {
             Some(index) => {
-                let (withdrawal, _) = self.open_withdrawals.remove(index);
+                let (withdrawal, ..) = self.open_withdrawals.remove(index);
                 ReviewReason::UnconfirmedWithdrawal { withdrawal }
             }
             None => ReviewReason::UnexplainedDebit,

@@ -293,10 +293,20 @@ impl Journal {
             && booking.instruction.is_none()
     }
 
-    /// Returns the payout that explains a debit. Each payout explains only one debit.
-    pub(super) fn take_payout(&mut self, fen: i64, date: Date) -> Option<&Booking> {
+    /// Returns the payout that explains a debit. Each payout explains only one debit. `may_be_later`
+    /// admits a payout that was confirmed on a later day without a date.
+    pub(super) fn take_payout(
+        &mut self,
+        fen: i64,
+        date: Date,
+        may_be_later: bool,
+    ) -> Option<&Booking> {
         let events = self.by_amount.get_mut(&fen)?;
-        let fits = |payout: &Booking| !payout.is_reversed && payout.payout_days().contains(&date);
+        let fits = |payout: &Booking| {
+            !payout.is_reversed
+                && payout.payout_days().contains(&date)
+                && (may_be_later || payout.latest_date() == date)
+        };
         let index = events.iter().position(|event| fits(&self.bookings[event]))?;
         self.bookings.get(&events.remove(index))
     }

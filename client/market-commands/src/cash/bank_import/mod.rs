@@ -110,7 +110,13 @@ impl Import {
         history.apply(&mut items, &is_continuous);
         instructions.identify(&mut items, |outcome| {
             is_new(outcome)
-                || matches!(outcome, Outcome::Review(ReviewReason::PeriodReconciled { .. }))
+                || matches!(
+                    outcome,
+                    Outcome::Review(
+                        ReviewReason::PeriodReconciled { .. }
+                            | ReviewReason::BookedAndReversed { .. }
+                    )
+                )
         });
         instructions.hold_similar(&mut items, history.agreed(), &is_continuous);
         let closing = registry_bank_statements::continuity::closing_to_report(&statements, None);

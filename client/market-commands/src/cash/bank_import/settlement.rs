@@ -98,21 +98,27 @@ impl Instructions {
         Ok(Self { unmatched, receipts, paid: Vec::new() })
     }
 
-    /// Marks each unexplained entry that has an open instruction's number and amount.
+    /// Marks each unexplained entry that has an open instruction's number and amount. Holds such an
+    /// entry if a clerk has booked it as new money.
     pub(super) fn identify(
         &mut self,
         items: &mut [Item<'_>],
         is_unexplained: fn(&Outcome) -> bool,
     ) {
-        for (index, item) in
-            items.iter_mut().enumerate().filter(|(_, it)| is_unexplained(&it.outcome))
+        for (index, item) in items
+            .iter_mut()
+            .enumerate()
+            .filter(|(_, it)| is_unexplained(&it.outcome) || it.outcome == Outcome::AlreadyBooked)
         {
             let Some((number, _)) = number_in(&item.entry.texts.join(" ")) else { continue };
             let is_it = |it: &Unmatched| {
                 it.number == number && it.fen == item.entry.fen && it.paid.is_none()
             };
-            if let Some(place) = self.unmatched.iter().position(is_it) {
-                self.unmatched.remove(place);
+            let Some(place) = self.unmatched.iter().position(is_it) else { continue };
+            self.unmatched.remove(place);
+            if item.outcome == Outcome::AlreadyBooked {
+                item.outcome = Outcome::Review(ReviewReason::InstructionBooked { number });
+            } else {
                 self.paid.push((index, number));
                 (item.outcome, item.account) = (Outcome::Settlement, None);
             }
