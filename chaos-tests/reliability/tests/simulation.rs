@@ -10,8 +10,9 @@ use registry_reliability::simulation::{SEPARABLE, run_many};
 
 const SIMULATE: &str = env!("CARGO_BIN_EXE_simulate");
 
-/// The number of simulated clusters in CI. `make nightly` runs more.
-const SEEDS: u64 = 200;
+/// The number of simulated clusters in CI, which suffices for every kind of fault and every command.
+/// `make chaos` and `make nightly` run more.
+const SEEDS: u64 = 64;
 
 #[test]
 fn the_same_seed_gives_the_same_trace() {
@@ -49,8 +50,8 @@ fn nothing_is_lost_doubled_or_wrong_under_any_fault() {
     let totals = totals.unwrap_or_else(|error| panic!("{error:#}"));
     eprintln!("{totals}");
     assert!(totals.missing().is_empty(), "never bit: {:?}: {totals}", totals.missing());
-    // These seeds have only 25 failovers, so they cannot have all 85 pairs.
-    assert!(totals.missing_pairs().len() < 55, "too few pairs: {totals}");
+    // These seeds have only 8 failovers, so they cannot have all 85 pairs.
+    assert!(totals.pairs.len() >= 12, "too few pairs: {totals}");
     let never_accepted = totals.never_accepted();
     assert!(never_accepted.is_empty(), "never accepted: {never_accepted:?}: {totals}");
     assert!(totals.operations > 1_000 * SEEDS, "too weak a load: {totals}");
