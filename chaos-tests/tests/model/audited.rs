@@ -66,6 +66,18 @@ fn needs_checker(command: &Command) -> bool {
     }
 }
 
+pub(crate) fn failover_with_override(last_log_index: u64) -> Command {
+    Command::Cluster(ClusterCommand::RecordRecovery(Recovery {
+        recovery_epoch: 1,
+        lost_city: "wuhan".to_owned(),
+        survivors: vec![11, 12, 13],
+        approved_by: vec!["operator/1".to_owned(), "operator/2".to_owned()],
+        last_log_index,
+        with_override: true,
+        with_possible_loss: false,
+    }))
+}
+
 /// A market, its books and their auditor.
 struct Audited {
     seed: u64,
@@ -168,16 +180,7 @@ impl Audited {
     /// Records a failover with an override. The model does not follow it, so the workload's later
     /// commands also name the numbers that the ledger has skipped.
     fn fail_over(&mut self, at: &Entry) {
-        let recovery = Recovery {
-            recovery_epoch: 1,
-            lost_city: "wuhan".to_owned(),
-            survivors: vec![11, 12, 13],
-            approved_by: vec!["operator/1".to_owned(), "operator/2".to_owned()],
-            last_log_index: at.log_index,
-            with_override: true,
-            with_possible_loss: false,
-        };
-        let command = Command::Cluster(ClusterCommand::RecordRecovery(recovery));
+        let command = failover_with_override(at.log_index);
         let entry = Entry { actor: "node/11".to_owned(), request: None, command, ..at.clone() };
         self.ledger.apply(&entry).outcome.expect("a failover");
     }
@@ -316,7 +319,7 @@ pub(super) fn file_approval_bytes(command: &Command) -> Option<Vec<u8>> {
 }
 
 /// After a failover with an override, the ids that are derived from events start here.
-const FIRST_ID: u64 = 20_000_000_000;
+pub(crate) const FIRST_ID: u64 = 20_000_000_000;
 
 fn new_number(what: &What) -> Option<(&'static str, u64)> {
     Some(match what {
@@ -341,13 +344,12 @@ fn new_number(what: &What) -> Option<(&'static str, u64)> {
     })
 }
 
-/// Returns the ids that the ledger derives from the numbers of events, each with its kind.
+/// Returns the ids of the undertakings and the compliance files, each with its kind.
 fn stored_ids(ledger: &Ledger) -> impl Iterator<Item = (&'static str, u64)> {
     let undertakings = ledger.undertakings_from(AccountId(0)).map(|(_, id, _)| ("undertaking", id));
     let provinces = (11..=66).filter_map(ProvinceCode::from_code);
     let files = provinces.flat_map(|it| ledger.files_after(it, 0)).map(|it| ("file", it.id));
-    let measures = (1..=30).flat_map(|it| ledger.measures_of(AccountId(it)));
-    undertakings.chain(files).chain(measures.map(|(id, _)| ("measure", id)))
+    undertakings.chain(files)
 }
 
 #[test]
@@ -391,7 +393,7 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
         assert_eq!(loaded.state_digest(), ledger.state_digest());
         assert_eq!(loaded.accounts_after(0, usize::MAX).len(), ledger.account_count() as usize);
     }
-    assert_eq!(series.len(), 17, "{series:?}");
+    assert_eq!(series.len(), 16, "{series:?}");
 }
 
 /// How to see the same market again.

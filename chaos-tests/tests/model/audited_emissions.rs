@@ -15,7 +15,7 @@ use registry_ledger::{
 };
 use sha2::{Digest as _, Sha256};
 
-use crate::audited::file_approval_bytes;
+use crate::audited::{FIRST_ID, failover_with_override, file_approval_bytes};
 use crate::signing;
 
 const FIRM: &str = "firm/1";
@@ -58,8 +58,10 @@ impl Books {
             measures: Vec::new(),
             cases: BTreeMap::new(),
         };
-        let city =
-            |name: &str, node_id| (name.into(), vec![Member { node_id, storage_id: [7; 16] }]);
+        let city = |name: &str, first: u64| {
+            let member = |node_id| Member { node_id, storage_id: [7; 16] };
+            (name.into(), (first..first + 3).map(member).collect())
+        };
         let cities = vec![city("shanghai", 11), city("wuhan", 21)];
         let genesis = Genesis { cluster_id: "model".into(), layout: "dual-city".into(), cities };
         books.apply("operator/1", Command::Genesis(genesis)).unwrap();
@@ -133,12 +135,13 @@ impl Books {
     }
 
     fn apply_file(&mut self, step: ComplianceStep, row: FirmRow) {
-        let (province, file) = (ProvinceCode::from_code(42).unwrap(), self.ledger.next_event());
-        let (year, document) = (self.year(), format!("decision {file}"));
+        let (province, event) = (ProvinceCode::from_code(42).unwrap(), self.ledger.next_event());
+        let (year, document) = (self.year(), format!("decision {event}"));
         let header =
             FileHeader { province, step, year, document, file_sha256: [1; 32], row_count: 1 };
         let rows = vec![FirmRow { uscc: "91330100799655058B".into(), ..row }];
         self.apply(OFFICER, Command::File(FileCommand::Begin(header.clone()))).unwrap();
+        let file = self.ledger.files_after(province, 0).next_back().unwrap().id;
         self.apply(OFFICER, Command::File(FileCommand::Upload { province, file, part: 1, rows }))
             .unwrap();
         let rows_sha256 = self.ledger.compliance_file(province, file).unwrap().rows_sha256;
@@ -290,4 +293,16 @@ fn the_auditor_recomputes_the_ledgers_flags_and_intensities() {
     let wanted = bases.chain(others.map(String::from));
     let missing: Vec<_> = wanted.filter(|case| !cases.contains_key(case)).collect();
     assert!(missing.is_empty(), "never occurred: {missing:?} of {cases:?}");
+}
+
+#[test]
+fn after_a_failover_with_an_override_no_measure_has_an_id_that_a_rival_assigns() {
+    let mut books = Books::new(1);
+    // The firm's account gets its number before the failover.
+    books.list_installation();
+    books.apply("node/11", failover_with_override(books.log_index)).unwrap();
+    (0..400).for_each(|_| books.play());
+    let ids: Vec<u64> = books.ledger.measures_of(ACCOUNT).map(|(id, _)| id).collect();
+    assert!(!ids.is_empty(), "no measure was recorded");
+    assert_eq!(ids, Vec::from_iter(books.measures.iter().map(|event| FIRST_ID + event)));
 }
