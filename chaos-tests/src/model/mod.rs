@@ -381,6 +381,7 @@ impl Model {
                 self.settle_day(*date, *clearing_sha256)
             }
             Command::ConfirmInstruction(confirmation) => self.confirm_instruction(confirmation),
+            Command::MatchPayment(of) => self.match_payment(of),
             Command::ConfirmClearing { date, clearing_sha256 } => {
                 self.confirm_clearing(*date, *clearing_sha256)
             }

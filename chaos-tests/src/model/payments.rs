@@ -1,7 +1,11 @@
 //! Payments by their banks' references, as a list of what was ever booked under one.
 
-use registry_ledger::{BankId, BankReference, BookedAs, Command, Fen, Ledger, LedgerTime, Reason};
+use registry_ledger::{
+    BankId, BankReference, BookedAs, Command, Fen, Ledger, LedgerTime, PaymentMatch, Reason,
+    Receipt,
+};
 
+use super::calendar::{beijing_day, day_number};
 use super::compare::{Difference, same};
 use super::positions::fits;
 use super::{Model, Outcome, Planted, refuse};
@@ -15,9 +19,18 @@ pub(super) struct Paid {
     booked_as: BookedAs,
     /// The amounts that were allocated or returned. A reversal is negative.
     pub(super) given: Vec<Fen>,
+    /// The amount of a booking by hand that no statement has listed yet.
+    pub(super) unmatched: Option<Fen>,
+    /// The reference of the booking by hand that this statement's reference stands for.
+    pub(super) stands_for: Option<BankReference>,
 }
 
 impl Paid {
+    fn new(bank: BankId, reference: &BankReference, at: LedgerTime, booked_as: BookedAs) -> Self {
+        let (reference, given) = (reference.clone(), Vec::new());
+        Self { bank, reference, booked_at: at, booked_as, given, unmatched: None, stands_for: None }
+    }
+
     /// What waits for its owner; nothing of what had one.
     pub(super) fn waits(&self) -> Option<i128> {
         let BookedAs::Suspense { left: came } = self.booked_as else { return None };
@@ -57,14 +70,53 @@ impl Model {
         }
         let receipt = self.decide(actor, booking)?;
         self.note_closing_event(Some(reference));
-        let (reference, booked_at) = (reference.clone(), self.now);
-        self.payments.push(Paid { bank, reference, booked_at, booked_as, given: Vec::new() });
+        let (Command::Deposit { amount, .. }
+        | Command::DepositToSuspense { amount, .. }
+        | Command::FundReserve { amount, .. }) = booking
+        else {
+            unreachable!("nothing else books an incoming payment")
+        };
+        let paid = Paid::new(bank, reference, self.now, booked_as);
+        self.payments.push(Paid { unmatched: Some(*amount), ..paid });
         Ok(receipt)
     }
 
-    fn is_reference_used(&self, bank: BankId, reference: &BankReference) -> bool {
+    fn place_of(&self, bank: BankId, reference: &BankReference) -> Option<usize> {
         let digits = |it: &BankReference| it.as_str().trim_start_matches('0').to_owned();
-        self.payments.iter().any(|it| it.bank == bank && digits(&it.reference) == digits(reference))
+        self.payments
+            .iter()
+            .position(|it| it.bank == bank && digits(&it.reference) == digits(reference))
+    }
+
+    fn is_reference_used(&self, bank: BankId, reference: &BankReference) -> bool {
+        self.place_of(bank, reference).is_some()
+    }
+
+    pub(super) fn match_payment(&mut self, of: &PaymentMatch) -> Outcome {
+        let place = self.place_of(of.bank, &of.booked_reference);
+        let Some((place, amount)) = place.and_then(|it| Some((it, self.payments[it].unmatched?)))
+        else {
+            return refuse(Reason::UnknownPayment, "booked_reference");
+        };
+        if amount != of.amount {
+            return refuse(Reason::ContentMismatch, "amount_yuan");
+        }
+        if day_number(of.bank_date) > beijing_day(self.now) {
+            return refuse(Reason::FutureDay, "bank_date");
+        }
+        match self.place_of(of.bank, &of.reference) {
+            Some(other) if other != place => {
+                return refuse(Reason::PaymentBooked, "bank_reference");
+            }
+            Some(_) => {}
+            None => {
+                let stands_for = Some(self.payments[place].reference.clone());
+                let paid = Paid::new(of.bank, &of.reference, self.now, BookedAs::Matched {});
+                self.payments.push(Paid { stands_for, ..paid });
+            }
+        }
+        self.payments[place].unmatched = None;
+        Ok(Receipt::Done)
     }
 
     /// Uses up the reference of a payment from other banks, in place of its earlier reference.
@@ -78,9 +130,7 @@ impl Model {
             return refuse(Reason::PaymentBooked, "bank_reference");
         }
         self.payments.retain(|it| it.bank != bank || Some(&it.reference) != earlier);
-        let (reference, booked_at, booked_as) =
-            (reference.clone(), self.now, BookedAs::Settlement {});
-        self.payments.push(Paid { bank, reference, booked_at, booked_as, given: Vec::new() });
+        self.payments.push(Paid::new(bank, reference, self.now, BookedAs::Settlement {}));
         Ok(())
     }
 
@@ -113,9 +163,13 @@ pub(super) fn compare_payments(model: &Model, ledger: &Ledger) -> Result<(), Dif
             None => paid.booked_as,
         };
         let found = ledger.payment(paid.bank, &paid.reference);
-        let found = found.map(|payment| (payment.booked_at, payment.booked_as));
+        let found = found.map(|payment| {
+            let manual = ledger.manual_payment(payment.event);
+            let unmatched = manual.filter(|it| it.matched_reference.is_none()).map(|it| it.amount);
+            (payment.booked_at, payment.booked_as, unmatched)
+        });
         let what = || format!("payment {} of bank {}", paid.reference.as_str(), paid.bank.0);
-        same(what, &Some((paid.booked_at, booked_as)), &found)?;
+        same(what, &Some((paid.booked_at, booked_as, paid.unmatched)), &found)?;
     }
     Ok(())
 }

@@ -17,9 +17,11 @@ topic! { accounts:
 topic! { bank_import:
     a_bank_reports_its_balance_and_a_gap_is_refused
     a_batch_is_not_booked_again_after_its_total
+    a_credit_is_matched_with_its_booking_by_hand
     a_dated_payout_explains_only_its_own_day
     a_doubtful_credit_names_the_day_with_its_amount
     a_list_without_balances_books_no_mistyped_payment_again
+    a_listed_booking_by_hand_holds_no_equal_credit
     a_lone_part_of_a_settlement_payment_waits
     a_payment_between_banks_is_matched_by_its_number
     a_payment_that_may_be_booked_waits_for_review

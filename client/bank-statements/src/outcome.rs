@@ -1,5 +1,6 @@
 //! The outcome of importing an entry, as codes for programs and as sentences for people.
 
+use registry_client::amount::format_fen;
 use registry_presentation::sentence;
 use time::Date;
 
@@ -46,16 +47,43 @@ pub enum ReviewReason {
     UnsplitBatch,
     UnconfirmedWithdrawal { withdrawal: u64 },
     UnexplainedDebit,
-    BookedDifferently { event: u64 },
+    BookedDifferently(Booked),
     BookedUnderOtherReference { reference: String },
     BookedAndReversed { event: u64 },
-    PossiblyBooked { event: u64 },
-    PossiblyMistyped { event: u64, date: Date, account: Option<u64>, reference: String },
+    PossiblyBooked(Booked),
     PossiblySettlement { day: Date },
-    InstructionBooked { number: String },
+    InstructionBooked { number: String, booked: Booked },
     OutsidePeriod,
     PeriodReconciled { reported: Date },
     ExceedsBalance,
+}
+
+/// An earlier booking that a person must compare with an entry.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Booked {
+    pub event: u64,
+    pub date: Date,
+    /// `None` if the booking is older than the import's period, and its event was not read.
+    pub fen: Option<i64>,
+    pub account: Option<u64>,
+    pub reference: String,
+}
+
+impl Booked {
+    fn describe(&self) -> String {
+        let Self { event, date, reference, .. } = self;
+        match (self.fen.map(format_fen), self.account) {
+            (Some(amount), Some(account)) => sentence!(
+                "Event {event} booked {amount} yuan for account {account} and {date}, under the \
+                 reference {reference}."
+            ),
+            (Some(amount), None) => sentence!(
+                "Event {event} booked {amount} yuan for no account and {date}, under the reference \
+                 {reference}."
+            ),
+            (None, _) => sentence!("Event {event} used the reference {reference} on {date}."),
+        }
+    }
 }
 
 impl Outcome {
@@ -142,16 +170,16 @@ impl ReviewReason {
                      pay it again. If it paid a confirmed one, use --skip."
                 ),
             ),
-            Self::BookedDifferently { event } => (
-                "BOOKED_DIFFERENTLY",
-                sentence!(
-                    "Event {event} booked this reference with another amount, account or date. \
-                     If that booking is wrong, ask the officers to reverse it with `cash reverse`. \
-                     Then import the statements since its day again without --skip, because it may \
-                     stand for another payment. Only if the bank confirms a second \
-                     payment, book it with --bank-reference REFERENCE@YYYY-MM-DD and --bank-date."
-                ),
-            ),
+            Self::BookedDifferently(booked) => {
+                let booked = booked.describe();
+                let explanation = sentence!(
+                    "This reference is booked with another amount, account or date. {booked} If that \
+                     booking is wrong, ask the officers to reverse it with `cash reverse`. Only if \
+                     the bank confirms a second payment, book this entry with --bank-reference \
+                     REFERENCE@YYYY-MM-DD and --bank-date."
+                );
+                ("BOOKED_DIFFERENTLY", explanation)
+            }
             Self::BookedUnderOtherReference { reference } => (
                 "BOOKED_UNDER_OTHER_REFERENCE",
                 sentence!(
@@ -167,24 +195,14 @@ impl ReviewReason {
                      has booked it, book it again with its --bank-reference and --bank-date."
                 ),
             ),
-            Self::PossiblyBooked { event } => (
-                "POSSIBLY_BOOKED",
-                sentence!(
-                    "Event {event} may have booked this payment without its date, or under another \
-                     reference. If it did, book nothing, and leave this entry out with --skip. Only \
-                     if that was a different payment, book this one with --bank-reference \
-                     REFERENCE@YYYY-MM-DD and --bank-date. Use `cash deposit`, or `cash suspense \
-                     deposit` if its owner is unknown."
-                ),
-            ),
-            Self::PossiblyMistyped { event, date, account, reference } => {
-                let account = account.map_or_else(|| "-".to_owned(), |it| it.to_string());
+            Self::PossiblyBooked(booked) => {
+                let (event, booked) = (booked.event, booked.describe());
                 let explanation = sentence!(
-                    "Event {event} booked an equal amount for {date} and account {account}, under \
-                     the reference \"{reference}\". If the bank has that reference with this \
-                     amount, import both statements together. Otherwise compare the payers. If the \
-                     event is this payment, have officers reverse it, and import again. If it is \
-                     not, book this payment with its --bank-reference and --bank-date."
+                    "This credit may be booked by hand. {booked} No statement has listed that \
+                     booking yet. If it is this credit, import again with --match \
+                     REFERENCE={event}, or have officers reverse it if its account is wrong. If it \
+                     is another payment, import both statements together, or book this credit with \
+                     its --bank-reference and --bank-date."
                 );
                 ("POSSIBLY_BOOKED", explanation)
             }
@@ -197,13 +215,15 @@ impl ReviewReason {
                      Book a credit by hand only if it is new money."
                 ),
             ),
-            Self::InstructionBooked { number } => (
-                "BOOKED_DIFFERENTLY",
-                sentence!(
-                    "This entry pays instruction {number}, which is already counted, but it is also \
-                     booked as new money. Have officers reverse that booking, and import again."
-                ),
-            ),
+            Self::InstructionBooked { number, booked } => {
+                let booked = booked.describe();
+                let explanation = sentence!(
+                    "This entry pays instruction {number}, which is already counted, but it may also \
+                     be booked as new money. {booked} If that booking is this entry, have officers \
+                     reverse it, and import again. Otherwise run `cash confirm-instruction`."
+                );
+                ("BOOKED_DIFFERENTLY", explanation)
+            }
             Self::ExceedsBalance => (
                 "EXCEEDS_BALANCE",
                 sentence!(

@@ -165,7 +165,7 @@ pub(super) fn parse_amount(text: &str, position: impl Fn() -> Position) -> Resul
 
 /// Removes spaces, converts full-width characters to ASCII and converts letters to capitals, as the
 /// ledger does with bank references.
-pub(super) fn normalise(text: &str) -> String {
+pub fn normalise(text: &str) -> String {
     let letters = text.chars().filter(|letter| !letter.is_whitespace());
     letters.map(|letter| narrow(letter).to_ascii_uppercase()).collect()
 }

@@ -4,10 +4,10 @@ use registry_proto::registry::{
     ApproveReply, ApproveRequest, Bank, ConfirmInstructionReply, ConfirmInstructionRequest,
     ConfirmWithdrawalRequest, Consistency, ControlReply, DailyPrice, DeclareDefaultRequest,
     DeclineRequest, DepositReply, DepositRequest, DepositToSuspenseRequest, FundReserveRequest,
-    GetDailyPriceRequest, ListBanksRequest, PledgeReply, PledgeRequest, PotsReply, ProposeReply,
-    ProposeRequest, RedeemVoucherRequest, RejectWithdrawalRequest, ReleasePledgeRequest,
-    ReportBalanceReply, ReportBalanceRequest, TakeProceedsReply, TakeProceedsRequest, VoucherReply,
-    WithdrawRequest, WithdrawalReply,
+    GetDailyPriceRequest, ListBanksRequest, MatchPaymentReply, MatchPaymentRequest, PledgeReply,
+    PledgeRequest, PotsReply, ProposeReply, ProposeRequest, RedeemVoucherRequest,
+    RejectWithdrawalRequest, ReleasePledgeRequest, ReportBalanceReply, ReportBalanceRequest,
+    TakeProceedsReply, TakeProceedsRequest, VoucherReply, WithdrawRequest, WithdrawalReply,
 };
 
 use crate::error::ClientError;
@@ -51,6 +51,8 @@ impl BankClient {
         report_balance(ReportBalanceRequest) -> ReportBalanceReply;
         /// Confirms a payment between banks by its instruction's number.
         confirm_instruction(ConfirmInstructionRequest) -> ConfirmInstructionReply;
+        /// Records that an entry of a statement is a payment that was booked by hand.
+        match_payment(MatchPaymentRequest) -> MatchPaymentReply;
     }
 
     write_calls! { pledge_service:

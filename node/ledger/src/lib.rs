@@ -84,9 +84,9 @@ mod validation;
 pub use crate::settlement::account_trades::{decode_trades, encode_trades};
 pub use cash::{
     BANK_REFERENCE_LIMIT, BankEntry, BankReference, BookedAs, Confirmation, ControlAccounts,
-    ControlPayments, Instruction, InstructionNumber, LockedProceeds, OPEN_WITHDRAWALS_LIMIT,
-    OpenWithdrawal, PAYMENT_SEARCH_LIMIT, Payment, PaymentDay, PaymentInstructions, PaymentLine,
-    ReportedBalance, Security, WithdrawalFilter,
+    ControlPayments, Instruction, InstructionNumber, LockedProceeds, ManualPayment,
+    OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine,
+    PaymentMatch, ReportedBalance, Security, WithdrawalFilter,
 };
 pub use cluster::{
     ClusterChange, ClusterCommand, ClusterMember, CutOff, Layout, NodeDescription, OneCity,

@@ -1,8 +1,8 @@
 //! Decodes commands for settlement banks and cash.
 
 use registry_ledger::{
-    BankEntry, BankId, BankReference, Command, Confirmation, Fen, InstructionNumber, Reason,
-    Rejection, TradeNumber, amount,
+    BankEntry, BankId, BankReference, Command, Confirmation, Fen, InstructionNumber, PaymentMatch,
+    Reason, Rejection, TradeNumber, amount,
 };
 use registry_proto::registry::{
     self, AllocateSuspenseRequest, ChargeFeeRequest, ChargeTradingFeesRequest,
@@ -55,6 +55,19 @@ pub(crate) fn confirm(message: &ConfirmWithdrawalRequest) -> Result<Command, Rej
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let withdrawal = fields::number(message.withdrawal_id, "withdrawal_id")?;
     dated(message.bank_entry.as_ref(), bank, Command::ConfirmWithdrawal { bank, withdrawal })
+}
+
+pub(crate) fn match_payment(message: &registry::MatchPaymentRequest) -> Result<Command, Rejection> {
+    Ok(Command::MatchPayment(PaymentMatch {
+        bank: fields::bank(message.bank_id, "bank_id")?,
+        booked_reference: BankReference::parse_field(
+            &message.booked_reference,
+            "booked_reference",
+        )?,
+        amount: positive(&message.amount_yuan)?,
+        reference: BankReference::parse(&message.bank_reference)?,
+        bank_date: fields::date(&message.bank_date, "bank_date")?,
+    }))
 }
 
 pub(crate) fn confirm_instruction(

@@ -150,6 +150,7 @@ fn separation_of_duties() {
             "FundReserve",
             "ReportBalance",
             "ConfirmInstruction",
+            "MatchPayment",
             "AcceptPledge",
             "DeclinePledge",
             "ReleasePledge",

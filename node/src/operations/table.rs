@@ -62,6 +62,7 @@ operations! {
         81 ChargeTradingFees: cash::trading_fees, by &[REGISTRY], takes long;
         82 ConfirmInstruction: cash::confirm_instruction, by &[BANK_OWN],
             of bank |asked| asked.bank_id;
+        83 MatchPayment: cash::match_payment, by &[BANK_OWN], of bank |asked| asked.bank_id;
     }
     InstrumentService {
         15 RegisterInstrument: instrument::register, by &[REGISTRY];

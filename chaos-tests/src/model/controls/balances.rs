@@ -30,6 +30,12 @@ impl Model {
         let held = |model: &Self| model.banks.get(&bank).map_or(0, |_| model.must_hold(bank));
         let before = held(self);
         let receipt = self.decide(actor, booking)?;
+        if let Command::Payment { reference, .. } = booking
+            && !at_bank.account.is_empty()
+            && let Some(paid) = self.payments.last_mut().filter(|it| it.reference == *reference)
+        {
+            paid.unmatched = None;
+        }
         if day < today || !at_bank.account.is_empty() {
             self.note_closing_event(None);
         }

@@ -242,6 +242,8 @@ impl Model {
         self.add_deposit(bank, Fen(-amount.0));
         let freed = reference.filter(|_| !self.plants(Planted::ReferenceStaysUsed));
         self.payments.retain(|it| (it.bank, Some(&it.reference)) != (bank, freed));
+        self.payments
+            .retain(|it| it.bank != bank || freed.is_none() || it.stands_for.as_ref() != freed);
     }
 
     fn refill_payment(&mut self, bank: BankId, amount: Fen, reference: Option<&BankReference>) {

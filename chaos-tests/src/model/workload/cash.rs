@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, BankEntry, BankId, BankReference, Command, Date, Fen, HeldReason, OpenWithdrawal,
-    TradeStatus,
+    PaymentMatch, TradeStatus,
 };
 
 use super::calls::last_day;
@@ -43,6 +43,7 @@ impl Workload {
                 Command::FundReserve { bank, amount, document: self.text(200) }
             }
             84..92 => self.repay(model)?,
+            92..95 => return self.match_payment(model),
             _ => return self.report(model, bank),
         };
         Some((officer, self.of_payment(model, command)))
@@ -83,6 +84,21 @@ impl Workload {
         let date = date_of(beijing_day(model.now) - age_days).expect("a date");
         let at_bank = BankEntry { bank, date, account: String::new() };
         Command::Dated { at_bank, booking: Box::new(payment) }
+    }
+
+    /// Matches a payment with its own reference, with a new reference, or with another payment's.
+    fn match_payment(&mut self, model: &Model) -> Option<Asked> {
+        let (paid, other) = (self.rng.pick(&model.payments)?, self.rng.pick(&model.payments)?);
+        let fresh = BankReference::parse(&format!("entry {}", self.requests)).ok()?;
+        let references = [&paid.reference, &other.reference, &fresh, &fresh];
+        let of = PaymentMatch {
+            bank: paid.bank,
+            booked_reference: paid.reference.clone(),
+            amount: paid.unmatched.filter(|_| self.rng.chance(90)).unwrap_or(Fen(1)),
+            reference: (*self.rng.pick(&references)?).clone(),
+            bank_date: date_of(beijing_day(model.now) + i64::from(self.rng.chance(5)))?,
+        };
+        Some((format!("bank/{}", of.bank.0), Command::MatchPayment(of)))
     }
 
     /// Some of an account's available money.

@@ -11,7 +11,7 @@ use registry_client::proto::{
 };
 use time::Date;
 
-use super::bank::{BANKS, Entry, Owner, Purpose, RESTARTING_BANK, bank_of};
+use super::bank::{BANKS, Entry, Owner, Purpose, bank_of};
 use super::incidents::Incident;
 use super::registry::{DOCUMENT, TRADERS, ensure_refused};
 use super::world::World;
@@ -89,7 +89,7 @@ impl World {
     async fn receive_deposit(&mut self, bank: u32) -> Result<()> {
         let (account, fen) = (self.any_trader(bank), self.any_amount());
         let owner = Owner::Firm(account);
-        if bank == RESTARTING_BANK && self.incidents.occurs(Incident::ReferenceInvented) {
+        if self.incidents.occurs(Incident::ReferenceInvented) {
             let mut entry = self.pay(owner, fen, Purpose::BookedUnderInventedReference);
             entry.reference.push_str("-2");
             self.book_by_hand(&entry).await?;

@@ -28,24 +28,34 @@ impl World {
         let can_have_gap = entries.len() > 1 && date > FIRST_DATE;
         if can_have_gap && self.incidents.occurs(Incident::StatementOmitted) {
             let (morning, evening) = entries.split_at(1);
-            let outcome = format!("{:?}", self.import(bank, &[evening]).await);
+            let outcome = format!("{:?}", self.import(bank, &[evening], &[]).await);
             ensure!(outcome.contains("add the missing statements"), "no gap was found: {outcome}");
             files = vec![evening, morning];
         }
         let is_in_parts = entries.iter().any(|it| matches!(it.purpose, Purpose::SettlementPart(_)));
         let is_paid_wrongly = is_in_parts || self.late_payment.is_some();
-        for (entry, line) in entries.iter().zip(self.import(bank, &files).await?) {
+        let mut matches = Vec::new();
+        for (entry, line) in entries.iter().zip(self.import(bank, &files, &[]).await?) {
             // Every other reason for a review has its own mistake in the entry's purpose.
             let is_doubtful = line["reason"] == "POSSIBLY_SETTLEMENT";
             ensure!(is_paid_wrongly || !is_doubtful, "a needless review of {entry:?}");
             self.review(entry, &line).await.with_context(|| format!("{entry:?}: {line}"))?;
+            if line["reason"] == "POSSIBLY_BOOKED" {
+                let words = line["explanation"].as_str().unwrap_or_default().split([' ', ',']);
+                let mut events = words.filter_map(|word| word.strip_prefix("REFERENCE="));
+                let event = events.next().context("the review names no event")?;
+                matches.push(format!("--match={}={event}", entry.reference));
+            }
+        }
+        if !matches.is_empty() {
+            self.import(bank, &files, &matches).await?;
         }
         self.reject_unpaid_withdrawal(bank).await?;
         if self.incidents.occurs(Incident::ImportRepeated) {
-            for (entry, line) in entries.iter().zip(self.import(bank, &files).await?) {
+            for (entry, line) in entries.iter().zip(self.import(bank, &files, &[]).await?) {
                 let expected = match entry.purpose {
                     Purpose::Settlement(_) => "SETTLEMENT",
-                    Purpose::SettlementPart(_) | Purpose::BookedUnderInventedReference => "REVIEW",
+                    Purpose::SettlementPart(_) => "REVIEW",
                     _ if entry.fen < 0 => "PAID_OUT",
                     _ => "ALREADY_BOOKED",
                 };
@@ -61,9 +71,9 @@ impl World {
     }
 
     /// Runs `bank import` as the bank, and returns its result for each entry.
-    async fn import(&self, bank: u32, files: &[&[Entry]]) -> Result<Vec<Value>> {
+    async fn import(&self, bank: u32, files: &[&[Entry]], flags: &[String]) -> Result<Vec<Value>> {
         let (plan, mut command) = (self.registry.cluster.plan(), registryctl_command()?);
-        command.args(["bank", "import", "--output", "json"]);
+        command.args(["bank", "import", "--output", "json"]).args(flags);
         for (index, entries) in files.iter().enumerate() {
             let path = plan.work_dir().join(format!("statement-{bank}-{index}.csv"));
             std::fs::write(&path, statement(entries))?;

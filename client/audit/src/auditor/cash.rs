@@ -38,6 +38,7 @@ impl Auditor {
                 self.controls.balances.backdate(event, *bank, *date, *amount_fen)?;
             }
             EventKind::InstructionConfirmed { .. } => self.confirm_instruction(event)?,
+            EventKind::PaymentMatched { .. } => self.payments.match_entry(event)?,
             EventKind::TradingFeesCharged { account, through, .. } => {
                 // The ledger collects fees while the exchange or the leader advances a day.
                 if rules_version < AUTOMATIC_DAYS

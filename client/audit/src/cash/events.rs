@@ -37,6 +37,11 @@ topic_events! {
     252 InstructionConfirmed (Cash, since 17, None, Alone) {
         bank: u64, date: Date, trade: u64, fen: i64, reference: String, bank_date: Date,
     }
+    /// A bank found the payment that `event` booked by hand in its statement, under `reference`.
+    253 PaymentMatched (Cash, since 17, None, Alone) {
+        bank: u64, event: u64, account: u64, fen: i64, booked_reference: String, reference: String,
+        bank_date: Date,
+    }
     /// The registry's own money was paid out of the market.
     76 PaidOut (General, since 9, Fixed, Checker) { document: String, }
     /// An account paid the fees for its trades up to and including the day `through`.

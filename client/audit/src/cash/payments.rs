@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
+use crate::controls::actors::institution;
 use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::CashPot;
 use crate::journal::event::{Event, EventKind};
@@ -43,12 +44,15 @@ struct Last {
 pub(crate) struct Payments {
     /// The amount of each payment that remains in suspense, by bank and reference.
     waiting_fen: BTreeMap<(u64, String), i64>,
+    /// The bank and the statement's reference of each booking that has a different reference, by the
+    /// booking's event.
+    matched: BTreeMap<u64, (u64, String)>,
     /// The payment in the previous event. The next event may give its bank reference.
     last: Option<Last>,
 }
 
 // `last` need not be saved, because a reference always follows its payment in the same log entry.
-kept!(Payments: waiting_fen; without last);
+kept!(Payments: waiting_fen, matched; without last);
 
 impl Payments {
     /// Records the event's payment, in case the next event gives its reference.
@@ -95,6 +99,31 @@ impl Payments {
                 "booked once",
                 "booked again",
             )),
+        }
+    }
+
+    /// Audits the match of a booking with a statement entry, which uses up the entry's reference.
+    pub(crate) fn match_entry(&mut self, event: &Event) -> CheckResult {
+        let EventKind::PaymentMatched { bank, event: booking, booked_reference, reference, .. } =
+            &event.what
+        else {
+            return Ok(());
+        };
+        same("actor", format!("bank/{bank}").as_str(), institution(&event.actor))?;
+        let is_unmatched = self.waiting_fen.contains_key(&(*bank, booked_reference.clone()))
+            && !self.matched.contains_key(booking);
+        same("whether the matched payment is booked and unmatched", true, is_unmatched)?;
+        if reference == booked_reference {
+            return Ok(());
+        }
+        self.matched.insert(*booking, (*bank, reference.clone()));
+        self.replace_reference(*bank, String::new(), reference)
+    }
+
+    /// Frees the reference that a reversed booking was matched with.
+    pub(crate) fn end_match(&mut self, reversed: u64) {
+        if let Some(payment) = self.matched.remove(&reversed) {
+            self.waiting_fen.remove(&payment);
         }
     }
 

@@ -129,6 +129,7 @@ impl Auditor {
         between("reversed event", (1, event.number - 1), reversed)?;
         let is_first = self.controls.reversals.reversed.insert(reversed);
         same(label!("whether event {reversed} was reversed before"), false, !is_first)?;
+        self.payments.end_match(reversed);
         let original = self.controls.reversals.original(reversed);
         if self.cluster.rules_version() >= COMPLETE_REVERSALS && original.is_err() {
             if let Some(follows) = self.reverse_movement(event, reversed)? {

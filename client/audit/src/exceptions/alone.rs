@@ -51,6 +51,7 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::PaymentReferenced { .. }
             | E::PaymentDated { .. }
             | E::InstructionConfirmed { .. }
+            | E::PaymentMatched { .. }
             | E::CoverSecured { .. }
             | E::SecurityReleased { .. }
             | E::PledgeCeilingSet { .. }

@@ -1,7 +1,7 @@
 use registry_presentation::language::{Reader, read_by};
 
 use super::*;
-use crate::outcome::{Outcome, ReviewReason};
+use crate::outcome::{Booked, Outcome, ReviewReason};
 use crate::plan::decide;
 
 fn table(rows: &str) -> Statement {
@@ -68,9 +68,12 @@ fn a_credit_that_a_reversal_may_cancel_is_withheld() {
 
 #[test]
 fn explanations_with_arguments_are_translated_only_for_people() {
+    let (date, reference) = (time::Date::MAX, "A".to_owned());
+    let booked = Booked { event: 7, date, fen: Some(5), account: None, reference };
     let reasons = [
+        ReviewReason::PossiblyBooked(booked.clone()),
         ReviewReason::UnconfirmedWithdrawal { withdrawal: 7 },
-        ReviewReason::BookedDifferently { event: 7 },
+        ReviewReason::BookedDifferently(booked),
         ReviewReason::BookedUnderOtherReference { reference: "7: A; B".to_owned() },
     ];
     for reason in reasons {

@@ -19,6 +19,7 @@ pub(super) const ROLES: &[(&str, &[&str])] = &[
     ("registry.v1.CashService/ReturnTonnes", &["registry", "firm"]),
     ("registry.v1.CashService/ChargeTradingFees", &["registry"]),
     ("registry.v1.CashService/ConfirmInstruction", &["bank"]),
+    ("registry.v1.CashService/MatchPayment", &["bank"]),
     ("registry.v1.InstrumentService/RegisterInstrument", &["registry"]),
     ("registry.v1.InstrumentService/SetUsableUntil", &["registry"]),
     ("registry.v1.SettlementService/SetHolidays", &["registry"]),

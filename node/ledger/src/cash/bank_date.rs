@@ -54,6 +54,10 @@ impl Ledger {
             return Err(Rejection::new(Reason::FutureDay, DATE, messages::bank_date_ahead(date)));
         }
         if age_days > BANK_DATE_AGE_LIMIT_DAYS {
+            // A statement's date is no typing error, so its payment counts from today.
+            if !at_bank.account.is_empty() && !self.replays(OldRule::PaymentsAreUnnumbered) {
+                return self.execute_command(entry, booking);
+            }
             let message = messages::bank_date_too_old(date, BANK_DATE_AGE_LIMIT_DAYS);
             return Err(Rejection::new(Reason::OutOfRange, DATE, message));
         }

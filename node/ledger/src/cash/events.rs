@@ -160,6 +160,19 @@ topic_events! {
         reference: String,
         bank_date: Date,
     }
+    /// A bank found a payment that was booked by hand in its statement.
+    PaymentMatched = 253 {
+        bank: BankId,
+        /// The event that booked the payment.
+        event: u64,
+        /// 0 for suspense and the reserve.
+        account: AccountId,
+        amount: Fen,
+        booked_reference: String,
+        /// The reference in the statement.
+        reference: String,
+        bank_date: Date,
+    }
     /// A withdrawal is open again, because the previous event reversed its confirmation.
     WithdrawalReopened = 229 {
         withdrawal: u64,
@@ -189,6 +202,7 @@ impl CashEvent {
             | Self::BalanceReported { bank, .. }
             | Self::PaymentDated { bank, .. }
             | Self::InstructionConfirmed { bank, .. }
+            | Self::PaymentMatched { bank, .. }
             | Self::PaymentReferenced { bank, .. } => vec![Subject::Bank(bank)],
             Self::Deposited {}
             | Self::WithdrawalRequested { .. }

@@ -12,6 +12,13 @@ crate::messages! {
     paid_before_day(bank_date: Day, date: Day) =
         "a payment of {bank_date} cannot be for the settlement day {date}";
     booked_as_settlement() = "as a payment between banks";
+    booked_under_other_reference() = "by hand under another reference";
+    no_unmatched_payment(bank: Integer, reference: Text) =
+        "bank {bank} has no unmatched payment that was booked by hand as {reference}";
+    matched_amount_differs(event: Integer, booked: Yuan, amount: Yuan) =
+        "event {event} booked {booked} yuan, not {amount} yuan";
+    too_many_amounts(count: Integer, limit: Integer) =
+        "the request has {count} amounts, but at most {limit} are allowed";
     unknown_bank(bank: Integer) = "no settlement bank {bank}";
     bank_id_out_of_range(bank: Integer) =
         "bank_id is {bank}, but an interbank code must be from 100 to 999";

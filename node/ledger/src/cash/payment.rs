@@ -18,8 +18,8 @@ use crate::validation::text;
 
 /// Maximum length of a normalized bank reference, in bytes.
 pub const BANK_REFERENCE_LIMIT: usize = 64;
-/// The most references, and the most amounts, in one search.
-pub const PAYMENT_SEARCH_LIMIT: usize = 1_000;
+/// The most references in one search.
+const PAYMENT_SEARCH_LIMIT: usize = 1_000;
 /// The name of the request field that is reported when a bank reference is rejected.
 const FIELD: &str = "bank_reference";
 
@@ -34,11 +34,19 @@ impl BankReference {
     /// # Errors
     /// Rejects the field `bank_reference` with `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER`.
     pub fn parse(written: &str) -> Result<Self, Rejection> {
+        Self::parse_field(written, FIELD)
+    }
+
+    /// Normalizes and validates a reference in the request field `field`.
+    ///
+    /// # Errors
+    /// `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER`.
+    pub fn parse_field(written: &str, field: &'static str) -> Result<Self, Rejection> {
         let compared = text::comparable(written);
-        text::check_line(&compared, FIELD)?;
+        text::check_line(&compared, field)?;
         if compared.len() > BANK_REFERENCE_LIMIT {
-            let message = messages::reference_too_long(FIELD, compared.len(), BANK_REFERENCE_LIMIT);
-            return Err(Rejection::new(Reason::TooLong, FIELD, message));
+            let message = messages::reference_too_long(field, compared.len(), BANK_REFERENCE_LIMIT);
+            return Err(Rejection::new(Reason::TooLong, field, message));
         }
         Ok(Self(compared))
     }
@@ -72,6 +80,16 @@ stored_enum! {
         Reserve = 3 {}
         /// A payment from other banks, which the delivery of the trades has already counted.
         Settlement = 4 {}
+        /// A statement's reference for a payment that was booked by hand under another reference.
+        Matched = 5 {}
+    }
+}
+
+impl BookedAs {
+    /// Returns the account of a deposit.
+    #[must_use]
+    pub fn account(self) -> Option<AccountId> {
+        if let Self::Account { account } = self { Some(account) } else { None }
     }
 }
 
@@ -182,12 +200,12 @@ impl Ledger {
                 return Err(Rejection::new(Reason::Malformed, FIELD, message));
             }
         };
-        let receipt = match incoming {
-            Some(amount) => self.receive(entry, bank, amount, booking)?,
-            None => self.execute_command(entry, booking)?,
-        };
+        let receipt = self.execute_command(entry, booking)?;
 
         self.store_payment(bank, reference, payment);
+        if let Some(amount) = incoming {
+            self.track_manual_payment(&entry.command, (bank, amount), reference, payment);
+        }
         let reference = reference.as_str().to_owned();
         self.record(CashEvent::PaymentReferenced { bank, reference }, Vec::new());
         Ok(receipt)
@@ -244,6 +262,7 @@ impl Ledger {
             BookedAs::Suspense { .. } => messages::booked_in_suspense(),
             BookedAs::Reserve {} => messages::booked_into_reserve(),
             BookedAs::Settlement {} => messages::booked_as_settlement(),
+            BookedAs::Matched {} => messages::booked_under_other_reference(),
         };
         let date = beijing_date(before.booked_at).map_or_else(String::new, |date| date.to_string());
         let message =

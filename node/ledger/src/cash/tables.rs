@@ -67,9 +67,12 @@ tables! {
     PaddedReference(payment: PaymentKey) in padded_references: Archive<record::PaddedReference, String>;
     /// The account that a bank's latest payment with an account has named.
     SettlementAccount(bank: BankId) in settlement_accounts: BTreeMap<BankId, String>;
-    /// The latest event that booked an incoming payment of this amount by hand. The amount 0 has the
-    /// event up to which the bank's payments are not recorded here.
-    LatestReceipt(bank: BankId, fen: u64) in latest_receipts: Archive<record::LatestReceipt, u64>;
+    /// A payment that an event booked by hand, until a statement lists it under its own reference.
+    ManualPayment(event: u64) in manual_payments: Archive<record::ManualPayment, super::ManualPayment>;
+    /// An index of the manual payments that no statement has listed. `place` is the bitwise
+    /// complement of the event's number.
+    UnmatchedPayment(bank: BankId, fen: u64, place: u64)
+        in unmatched_payments: Archive<record::UnmatchedPayment, bool>;
     /// A bank's last report for a date, and the actor that submitted it.
     DatedReport(bank: BankId, date: Date)
         in dated_reports: BTreeMap<(BankId, Date), (super::ReportedBalance, String)>;

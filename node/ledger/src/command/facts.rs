@@ -133,6 +133,7 @@ impl Command {
             Self::Genesis(_)
             | Self::OpenAccount { .. }
             | Self::ConfirmInstruction(_)
+            | Self::MatchPayment(_)
             | Self::SubmitManifest { .. }
             | Self::ClearDay(_)
             | Self::ConfirmClearing { .. }
@@ -229,6 +230,7 @@ impl Command {
             | Self::SetUsableUntil { .. }
             | Self::ReportBalance { .. }
             | Self::ConfirmInstruction(_)
+            | Self::MatchPayment(_)
             | Self::SetParameter { .. }
             | Self::SetPreviousClose { .. }
             | Self::SetEarlierTotals(_)

@@ -384,6 +384,8 @@ pub enum Command {
     SettleDay { date: Date, clearing_sha256: [u8; 32] },
     /// Records that a bank has made or received a payment between banks.
     ConfirmInstruction(Confirmation),
+    /// Records that a bank statement lists a payment that was booked by hand.
+    MatchPayment(crate::cash::PaymentMatch),
 }
 
 impl Ledger {
@@ -440,6 +442,7 @@ impl Ledger {
             Command::OpenNextDay(date) => self.open_next_day(*date),
             Command::SettleDay { date, clearing_sha256 } => self.settle_day(*date, clearing_sha256),
             Command::ConfirmInstruction(confirmation) => self.confirm_instruction(confirmation),
+            Command::MatchPayment(of) => self.match_payment(of),
             Command::SubmitTrades(chunk) => self.submit_trades(chunk),
             Command::SubmitManifest { date, manifest } => self.submit_manifest(*date, manifest),
             Command::ClearDay(date) => self.clear_day(*date),

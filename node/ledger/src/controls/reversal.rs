@@ -164,7 +164,10 @@ impl Ledger {
             (
                 Reversible::Deposit { bank, .. } | Reversible::Receipt { bank, .. },
                 Some(reference),
-            ) => self.free_reference(bank, reference),
+            ) => {
+                self.free_reference(bank, reference);
+                self.forget_manual_payment(event);
+            }
             (Reversible::Deposit { .. }, None) if details.date.is_none() => {
                 self.forget_payment(event)
             }

@@ -19,7 +19,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::settlement::auction::AuctionNotice;
 use crate::settlement::day::Day;
 use crate::settlement::trade::{Place, TradeCheck, check_number};
-use crate::types::{Date, DayState, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
+use crate::types::{Date, DayState, Fen, InstrumentCode, Quantity, Trade, TradeKind, TradeNumber};
 use crate::validation::text;
 
 /// The most days between a corrected trade and the latest settlement day. The limit bounds the
@@ -88,7 +88,9 @@ impl Ledger {
         if let Some(trade) = &after {
             check_number(trade, None, Place::Immediate)?;
             let mut check = TradeCheck::new(self, day);
-            check.auctioned = self.auctioned_besides(day, number);
+            if trade.kind == TradeKind::Auction {
+                check.auctioned = self.auctioned_besides(day, number);
+            }
             check.trade(trade, Place::Immediate)?;
         }
         let changes: Vec<_> = [(before, -1), (after, 1)]

@@ -73,19 +73,24 @@ impl<K: Kind, V: Stored> Archive<K, V> {
     /// Returns the records in a range of keys, in order. It reads all records whose keys begin as
     /// both ends of the range do.
     pub(crate) fn range(&self, keys: RangeInclusive<K>) -> Vec<(K, Arc<V>)> {
+        self.first_in(keys, usize::MAX)
+    }
+
+    /// Returns the first `limit` records of a range, and reads no later record.
+    pub(crate) fn first_in(&self, keys: RangeInclusive<K>, limit: usize) -> Vec<(K, Arc<V>)> {
         let (first, last) = (bytes_of(*keys.start()), bytes_of(*keys.end()));
         let shared = first.iter().zip(&last).take_while(|(one, other)| one == other);
         let prefix: Vec<u8> = shared.map(|(byte, _)| *byte).collect();
-        let changed = self.changed.range(keys.clone());
-        let mut found: BTreeMap<K, Arc<V>> =
-            changed.filter_map(|(key, value)| Some((*key, value.clone()?))).collect();
+        let mut found = BTreeMap::new();
         self.scan_unchanged(&prefix, |key, value| {
             if keys.contains(&key) {
                 found.insert(key, Arc::new(value()));
             }
-            ControlFlow::Continue(())
+            if found.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        found.into_iter().collect()
+        let changed = self.changed.range(keys);
+        found.extend(changed.filter_map(|(key, value)| Some((*key, value.clone()?))).take(limit));
+        found.into_iter().take(limit).collect()
     }
 
     /// Returns the key of some record whose value is wanted. It may read the whole table.

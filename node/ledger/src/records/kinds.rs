@@ -157,7 +157,8 @@ kinds! {
     132 cash::PaddedReference;
     133 cash::DatedReport;
     134 cash::SettlementAccount;
-    135 cash::LatestReceipt;
+    135 cash::ManualPayment;
+    136 cash::UnmatchedPayment;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered consecutively and never

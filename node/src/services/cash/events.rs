@@ -38,6 +38,10 @@ events! {
         bank_id: bank, date: date, trade_number: trade, amount_yuan: amount,
         bank_reference: reference, bank_date: bank_date
     };
+    PaymentMatched {
+        bank_id: bank, booking_event: event, account_id: account, amount_yuan: amount,
+        booked_reference: booked_reference, bank_reference: reference, bank_date: bank_date
+    };
     PaidOut { document: document };
     TradingFeesCharged { account_id: account, through_date: through, fee_yuan: fee };
     WithdrawalReopened { withdrawal_id: withdrawal, account_id: account, bank_id: bank };

@@ -3,7 +3,7 @@
 use futures::StreamExt as _;
 use registry_ledger::amount::{format_yuan, parse_yuan};
 use registry_ledger::{
-    AccountId, BankId, BankView, Fen, Instruction, InstructionNumber, Ledger, PAYMENT_SEARCH_LIMIT,
+    AccountId, BankId, BankView, Fen, Instruction, InstructionNumber, Ledger, ManualPayment,
     PaymentInstructions, WithdrawalFilter,
 };
 use registry_proto::registry as proto;
@@ -114,22 +114,32 @@ pub(in crate::services) async fn find_payments(
             bank_reference: reference.to_owned(),
             event: payment.event,
             booked_at_ms: payment.booked_at.0,
+            manual: ledger.manual_payment(payment.event).map(|it| manual((payment.event, it))),
         });
-        let (amounts, field) = (&message.amounts_yuan, "amounts_yuan");
-        if amounts.len() > PAYMENT_SEARCH_LIMIT {
-            return fields::too_long(field, amounts.len(), PAYMENT_SEARCH_LIMIT, "entries");
-        }
-        let last_equal =
-            amounts.iter().map(|it| Ok(ledger.last_receipt_of(bank, parse_yuan(it, field)?)));
+        let amounts = message.amounts_yuan.iter().map(|it| parse_yuan(it, "amounts_yuan"));
+        let unmatched =
+            ledger.unmatched_payments(bank, &amounts.collect::<Result<Vec<_>, _>>()?)?;
         Ok(proto::FindPaymentsReply {
             stamp: None,
             payments: payments.collect(),
             last_reversed_event: ledger.last_reversed_event(),
-            last_equal_events: last_equal.collect::<Result<_, registry_ledger::Rejection>>()?,
+            unmatched: unmatched.into_iter().map(manual).collect(),
         })
     };
     let (stamp, reply) = gateway.read(message.consistency, find).await?;
     Ok(Response::new(proto::FindPaymentsReply { stamp: Some(stamp), ..reply }))
+}
+
+fn manual((event, payment): (u64, ManualPayment)) -> proto::ManualPayment {
+    proto::ManualPayment {
+        event,
+        bank_reference: payment.reference,
+        amount_yuan: format_yuan(payment.amount),
+        account_id: payment.account.map_or(0, |it| it.0.into()),
+        booked_at_ms: payment.booked_at.0,
+        bank_date: payment.bank_date.map(|it| it.to_string()).unwrap_or_default(),
+        matched_reference: payment.matched_reference.unwrap_or_default(),
+    }
 }
 
 pub(in crate::services) fn claim(

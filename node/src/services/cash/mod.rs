@@ -72,6 +72,7 @@ impl CashService for Cash {
         return_tonnes: ReturnTonnes(ReturnTonnesRequest) -> ReturnTonnesReply;
         report_balance: ReportBalance(ReportBalanceRequest) -> ReportBalanceReply;
         confirm_instruction: ConfirmInstruction(ConfirmInstructionRequest) -> ConfirmInstructionReply;
+        match_payment: MatchPayment(MatchPaymentRequest) -> MatchPaymentReply;
     }
 
     async fn deposit(

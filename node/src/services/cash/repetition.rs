@@ -8,7 +8,7 @@ use registry_ledger::amount::{format_yuan, parse_yuan};
 use registry_ledger::calendar::beijing_date;
 use registry_ledger::history::Source as _;
 use registry_ledger::journal::{CashControl, CashEvent, EventKind, Posting};
-use registry_ledger::{AccountId, BankReference, BookedAs, Date, Fen, Ledger, Reason};
+use registry_ledger::{AccountId, BankReference, Date, Fen, Ledger, Reason};
 use registry_proto::registry::{BankEntry, Consistency};
 use tonic::Status;
 
@@ -79,10 +79,7 @@ impl IncomingPayment {
         };
         let (amount, bank_date) =
             LiveHistory::of(gateway, Basis::Quorum).look_up(read).await.ok()?;
-        let account = match payment.booked_as {
-            BookedAs::Account { account } => Some(account),
-            BookedAs::Suspense { .. } | BookedAs::Reserve {} | BookedAs::Settlement {} => None,
-        };
+        let account = payment.booked_as.account();
         let booked_on = beijing_date(payment.booked_at);
         Some(EarlierBooking {
             event: payment.event,

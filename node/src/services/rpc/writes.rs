@@ -45,6 +45,7 @@ replies! {
     };
     OpenBankReply: Receipt::Done => {};
     ConfirmInstructionReply: Receipt::Done => {};
+    MatchPaymentReply: Receipt::Done => {};
     DepositReply: Receipt::Cash(bank, balance) => { balance: Some(encode::cash(bank, &balance)) };
     WithdrawalReply: Receipt::Withdrawal(step, balance) => {
         withdrawal: Some(encode::withdrawal(&step)),

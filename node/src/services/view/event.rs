@@ -179,6 +179,7 @@ fn may_read(reader: Audience, what: &EventKind) -> bool {
                 SuspenseReturned { document } ReserveFunded { document }
                 BalanceReported { bank as_of balance } PaymentReferenced { bank reference }
                 PaymentDated { bank date account amount }
+                PaymentMatched { bank event account amount booked_reference reference bank_date }
                 InstructionConfirmed { bank date trade amount reference bank_date };
             holds(account) || is_bank(bank) =>
                 CoverSecured { date trade account bank repay_by } SecurityReleased { account bank }

@@ -38,6 +38,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
             input("files", "Statements").hint("One or more files: CSV, Excel, camt XML or zip."),
             input("layout", "Layout file").hint("Needed only if the table's headings are not recognised."),
             input("skip", "Bank references to leave out").hint("Separate several with commas."),
+            input("match", "Credits that are already booked by hand").hint("The credit's bank reference and the booking's event, such as B20211216001=57. Separate several with commas."),
             input("accept-gap", "Import even if the opening balance does not continue the last statement"),
             input("new-account", "The bank has moved the settlement money to this account"),
         ])

@@ -105,21 +105,15 @@ impl Booker {
         }
     }
 
-    /// Books a payment with its bank date, or without that date if the registry does not accept it.
     async fn send_dated(&mut self, item: &mut Item<'_>) -> Result<(), ClientError> {
         let (date, account) = (item.entry.date.to_string(), self.bank_account.clone());
-        let mut result = self.send(item, Some(BankEntry { date, account })).await;
-        if let Err(ClientError::Rejected(rejected)) = &result {
-            if rejected.reason == "FUTURE_DAY" {
+        match self.send(item, Some(BankEntry { date, account })).await {
+            Err(ClientError::Rejected(rejected)) if rejected.field == "bank_entry.date" => {
                 item.outcome = Outcome::Review(ReviewReason::OutsidePeriod);
-                return Ok(());
+                Ok(())
             }
-            // A payment that is too old to be dated counts from today.
-            if rejected.field == "bank_entry.date" {
-                result = self.send(item, None).await;
-            }
+            result => result,
         }
-        result
     }
 
     /// Books a payment as a deposit to the account that it names. Books it to suspense if no

@@ -8,16 +8,13 @@ use anyhow::Result;
 use registry_bank_statements::continuity::DatedBalance;
 use registry_bank_statements::outcome::{Outcome, ReviewReason};
 use registry_bank_statements::plan::Item;
-use registry_bank_statements::statement::{Entry, REFERENCE_LIMIT_BYTES};
+use registry_bank_statements::statement::{Entry, REFERENCE_LIMIT_BYTES, Statement};
 use registry_client::ReadClient;
 use registry_client::amount::{parse_fen, parse_signed_fen};
 use registry_client::proto::{Consistency, GetReconciliationRequest, InterbankInstruction, Stamp};
-use time::{Date, Duration};
+use time::Date;
 
 use super::journal::{Booking, Journal, day, parse_date};
-
-/// The ledger accepts no bank date that is older than this, so older payments are booked undated.
-const BANK_DATE_AGE_LIMIT: Duration = Duration::days(366);
 
 /// The part of a bank's history that concerns one import.
 pub(super) struct History {
@@ -28,7 +25,9 @@ pub(super) struct History {
     pub(super) open_instructions: Vec<InterbankInstruction>,
     pub(super) reported: Option<DatedBalance>,
     /// The bank's last reported balance minus the registry's books for that date.
-    pub(super) difference_fen: Option<i64>,
+    difference_fen: Option<i64>,
+    /// A date on which the balance agreed with the books, before the statements if possible.
+    agreed_before: Option<Date>,
     /// The last day that was over when the bank sent its last report.
     last_day_before_report: Option<Date>,
     pub(super) stamp: Option<Stamp>,
@@ -39,7 +38,7 @@ impl History {
         reads: ReadClient,
         bank: u32,
         items: &[Item<'_>],
-        needs_account: bool,
+        statements: &[Statement],
     ) -> Result<Self> {
         let request =
             GetReconciliationRequest { bank_id: bank, page_size: 1, ..Default::default() };
@@ -60,10 +59,19 @@ impl History {
         }
 
         let agreed = reported.filter(|_| difference_fen == Some(0)).map(|report| report.date);
-        let mut journal = Journal::read(reads, bank, items, agreed).await?;
+        // The report of a repeated import's own period has replaced the report before that period.
+        let mut agreed_before = agreed;
+        if let Some(first) = statements.first().and_then(|it| it.balances)
+            && let Some(eve) = first.from.previous_day()
+            && reported.is_some_and(|it| it.date > eve)
+            && books_on(&reads, bank, eve).await? == Some(first.opening_fen)
+        {
+            agreed_before = Some(eve);
+        }
+        let mut journal = Journal::read(reads, bank, items, agreed_before).await?;
         let registered = reply.banks.iter().find(|it| !it.settlement_account.is_empty());
         // Payments before version 17 of the rules have registered no account.
-        if needs_account && registered.is_none() {
+        if statements.iter().any(|it| it.shown_account().is_some()) && registered.is_none() {
             journal.read_all().await?;
         }
         Ok(Self {
@@ -79,6 +87,7 @@ impl History {
                 .collect(),
             reported,
             difference_fen,
+            agreed_before,
             last_day_before_report,
             stamp: reply.stamp,
         })
@@ -118,8 +127,10 @@ impl History {
     /// outcome if so. Gives a new payment a dated reference if its own reference is taken.
     pub(super) fn mark_if_booked(&self, item: &mut Item<'_>, is_continuous: bool) -> bool {
         let entry = item.entry;
-        let earlier = self.journal.with_reference(entry.reference.as_deref());
-        let Some(last) = earlier.last() else {
+        let Some(booking) = self.booking_of(entry) else {
+            if self.journal.is_displaced(entry.reference.as_deref()) {
+                item.dated_reference = dated_reference(entry);
+            }
             let is_booked = |of: &String| !self.journal.with_reference(Some(of)).is_empty();
             let Some(reference) = entry.related_reference.clone().filter(is_booked) else {
                 return false;
@@ -129,18 +140,14 @@ impl History {
         };
         // This is another payment if the books agreed with the bank after the earlier payments, and
         // the bank's balance has since risen by this payment.
-        let agreed = self.agreed().filter(|agreed| *agreed < entry.date && is_continuous);
+        let agreed = [self.agreed(), self.agreed_before].into_iter().flatten();
+        let agreed = agreed.filter(|agreed| *agreed < entry.date && is_continuous).max();
         let is_before = |booking: &&Booking| Some(booking.latest_date()) <= agreed;
+        let earlier = self.journal.with_reference(entry.reference.as_deref());
         if let Some(reference) = dated_reference(entry).filter(|_| earlier.iter().all(is_before)) {
             item.dated_reference = Some(reference);
-            // The ledger refuses the bank's own reference, so a clerk may have invented another.
-            let by_hand = self.journal.with_amount(entry.fen).find(|of| fits(of, item));
-            let Some(&Booking { event, .. }) = by_hand else { return false };
-            item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event });
-            return true;
+            return false;
         }
-        let of_same_date = earlier.iter().rfind(|booking| booking.latest_date() == entry.date);
-        let booking = of_same_date.unwrap_or(last);
         let event = booking.event;
         if booking.is_reversed {
             item.outcome = Outcome::Review(ReviewReason::BookedAndReversed { event });
@@ -152,11 +159,9 @@ impl History {
                     .filter(|_| booking.latest_date() >= entry.date || booking.fen == entry.fen)
                 {
                     Some(day) => ReviewReason::PossiblySettlement { day },
-                    None => ReviewReason::BookedDifferently { event },
+                    None => ReviewReason::BookedDifferently(booking.summary()),
                 },
             );
-        } else if self.may_be_of_another_day(booking, entry.date) {
-            item.outcome = Outcome::Review(ReviewReason::PossiblyBooked { event });
         } else if booking.instruction.is_some() {
             (item.outcome, item.account) = (Outcome::Settlement, None);
         } else {
@@ -165,19 +170,11 @@ impl History {
         true
     }
 
-    /// Returns whether an undated booking may stand for an equal credit of another day than `date`.
-    /// Without this check, one booking would pass for both credits.
-    fn may_be_of_another_day(&self, booking: &Booking, date: Date) -> bool {
-        if booking.bank_date.is_some() || Some(booking.date) <= self.agreed() {
-            return false;
-        }
-        let is_late = (Duration::DAY..=BANK_DATE_AGE_LIMIT).contains(&(booking.date - date));
-        // An earlier statement can have used the booking, and the books lack exactly its amount.
-        let later_reports = self.journal.reports.iter().filter(|(event, _)| *event > booking.event);
-        let mut reports = later_reports.map(|(_, report)| *report).chain(self.reported);
-        let is_used =
-            self.difference_fen == Some(booking.fen) && reports.any(|report| report.date < date);
-        is_used || (is_late && self.journal.has_bank_dates)
+    /// Returns the booking under an entry's reference, preferably one of the entry's date.
+    pub(super) fn booking_of(&self, entry: &Entry) -> Option<&Booking> {
+        let earlier = self.journal.with_reference(entry.reference.as_deref());
+        let of_same_date = earlier.iter().rfind(|booking| booking.latest_date() == entry.date);
+        of_same_date.or(earlier.last()).copied()
     }
 
     /// Finds a payout or an open withdrawal with the same amount as the debit. Each of them is
@@ -205,8 +202,18 @@ impl History {
     }
 }
 
+/// Returns the balance that the bank should report for a date. A node of an earlier release ignores
+/// the date, and may have no such figure.
+pub(super) async fn books_on(reads: &ReadClient, bank_id: u32, date: Date) -> Result<Option<i64>> {
+    let as_of_date = date.to_string();
+    let request =
+        GetReconciliationRequest { bank_id, as_of_date, page_size: 1, ..Default::default() };
+    let reply = reads.get_reconciliation(request).await?;
+    Ok(reply.banks.first().and_then(|it| parse_signed_fen(&it.expected_as_reported_yuan).ok()))
+}
+
 /// Returns whether a booking's amount, date and account allow it to be this credit.
-fn fits(booking: &Booking, item: &Item<'_>) -> bool {
+pub(super) fn fits(booking: &Booking, item: &Item<'_>) -> bool {
     booking.fen == item.entry.fen
         && booking.can_be_of(item.entry.date)
         && fits_account(booking, item)
@@ -219,7 +226,7 @@ pub(super) fn fits_account(booking: &Booking, item: &Item<'_>) -> bool {
 
 /// Returns the reference for a payment whose own reference the bank has used on an earlier day, such
 /// as `0001@2027-01-05`. Returns `None` if that would exceed the ledger's limit.
-fn dated_reference(entry: &Entry) -> Option<String> {
+pub(super) fn dated_reference(entry: &Entry) -> Option<String> {
     let reference = format!("{}@{}", entry.reference.as_ref()?, entry.date);
     (reference.len() <= REFERENCE_LIMIT_BYTES).then_some(reference)
 }

@@ -1,22 +1,23 @@
-//! Reads a bank's bookings, payouts and balance reports from the journal. Only the payments that
+//! Reads a bank's bookings and payouts from the journal. Only the payments that
 //! share a reference or an amount with an imported entry are stored.
 //!
 //! No booking of an entry is much older than the entry, so an import reads only the events of its own
-//! period. The ledger says which references and amounts were booked earlier. A list of new credits
-//! without balances needs no events at all, unless an equal amount was recently booked by hand.
+//! period. The ledger says which references were booked earlier. A list of new credits without
+//! balances needs no events at all.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::ops::RangeInclusive;
 
 use anyhow::Result;
-use registry_bank_statements::continuity::DatedBalance;
+use registry_bank_statements::outcome::Booked;
 use registry_bank_statements::plan::Item;
 use registry_bank_statements::statement::Entry;
-use registry_client::amount::{format_fen, parse_signed_fen};
+use registry_client::amount::parse_signed_fen;
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{
-    CashPot, Consistency, Event, EventFilter, FindPaymentsRequest, ListEventsRequest, event_filter,
+    CashPot, Consistency, Event, EventFilter, FindPaymentsRequest, ListEventsRequest,
+    ManualPayment, event_filter,
 };
 use registry_client::sample::BEIJING;
 use registry_client::{ClientError, ReadClient};
@@ -29,11 +30,11 @@ use super::UNSHOWN_ACCOUNT;
 /// longest public holiday.
 const CONFIRMATION_DELAY: Duration = Duration::days(7);
 
-/// How far the date of a booking or a confirmation by hand may be from the date in the statement.
-pub(super) const DATE_ERROR: Duration = Duration::days(3);
-
-/// The node's limit for the references, and for the amounts, of one search.
+/// The node's limit for the references of one search.
 const REFERENCES_PER_CALL: usize = 1_000;
+
+/// The amount of a booking whose event was not read. It equals no entry's amount.
+const UNREAD_FEN: i64 = i64::MAX;
 
 /// A payment into or out of the market that the registry has booked.
 #[derive(Debug)]
@@ -48,8 +49,6 @@ pub(super) struct Booking {
     /// The date in the bank's own books, if the booking or its reference stated it.
     pub(super) bank_date: Option<Date>,
     pub(super) is_reversed: bool,
-    /// Whether its event shows that it was booked from a statement.
-    is_imported: bool,
     /// The settlement day and the held trade, if this is a confirmed payment between banks.
     pub(super) instruction: Option<(String, u64)>,
 }
@@ -64,8 +63,26 @@ impl Booking {
             reference: None,
             bank_date: None,
             is_reversed: false,
-            is_imported: false,
             instruction: None,
+        }
+    }
+
+    pub(super) fn manual(of: &ManualPayment) -> Result<Self> {
+        Ok(Self {
+            account: Some(of.account_id).filter(|it| *it != 0),
+            reference: Some(of.bank_reference.clone()),
+            bank_date: parse_date(&of.bank_date).ok(),
+            ..Self::new(of.event, day(of.booked_at_ms)?, parse_signed_fen(&of.amount_yuan)?)
+        })
+    }
+
+    pub(super) fn summary(&self) -> Booked {
+        Booked {
+            event: self.event,
+            date: self.latest_date(),
+            fen: Some(self.fen).filter(|fen| *fen != UNREAD_FEN),
+            account: self.account,
+            reference: self.reference.clone().unwrap_or_default(),
         }
     }
 
@@ -92,8 +109,10 @@ pub(super) struct Journal {
     /// The events up to this number were skipped.
     skipped: u64,
     last_event: u64,
-    /// For each imported amount, an event after which it was not booked by hand.
-    last_by_hand: HashMap<i64, u64>,
+    /// The bookings by hand under an imported reference that no statement has listed yet.
+    pub(super) unmatched: HashSet<u64>,
+    /// The imported references that a clerk has typed for another entry's payment.
+    displaced: HashSet<String>,
     pub(super) events_read: u64,
     /// The stored bookings, keyed by event number.
     bookings: BTreeMap<u64, Booking>,
@@ -101,10 +120,6 @@ pub(super) struct Journal {
     by_reference: HashMap<String, Vec<u64>>,
     /// The events that booked each imported amount without an imported reference, oldest first.
     by_amount: HashMap<i64, Vec<u64>>,
-    /// The bank's balance reports with their event numbers, oldest first.
-    pub(super) reports: Vec<(u64, DatedBalance)>,
-    /// Whether any payment of this bank was booked with the bank's date.
-    pub(super) has_bank_dates: bool,
     /// The settlement account that the bank's latest dated payment named.
     pub(super) bank_account: Option<String>,
 }
@@ -125,30 +140,20 @@ impl Journal {
             .collect();
         let wanted =
             references.iter().cloned().chain(entries().flat_map(nearby_dated_references)).collect();
-        let credits = entries().map(|entry| entry.fen).filter(|fen| *fen > 0).collect();
-        let Found { booked, last_reversed_event, last_by_hand } =
-            find_bookings(&reads, bank, wanted, credits).await?;
-        let last_equal_event = last_by_hand.values().copied().max().unwrap_or_default();
+        let Found { booked, last_reversed_event, unmatched, displaced } =
+            find_bookings(&reads, bank, wanted).await?;
         let oldest = entries().map(|entry| entry.date).min().unwrap_or(Date::MAX);
         // A reference that is used again is judged by the bookings since the books last agreed.
         let is_reused = booked.iter().any(|booking| booking.date < oldest);
-        let mut from = agreed.filter(|_| is_reused).map_or(oldest, |agreed| agreed.min(oldest));
-        // An equal amount may have been booked by hand some days before the bank's date.
-        let early = oldest
-            .saturating_sub(DATE_ERROR)
-            .max(agreed.filter(|it| *it < oldest).and_then(Date::next_day).unwrap_or(Date::MIN));
-        if last_equal_event > 0
-            && !is_next_before(&reads, bank, last_equal_event - 1, early).await?
-        {
-            from = from.min(early);
-        }
+        let from = agreed.filter(|_| is_reused).map_or(oldest, |agreed| agreed.min(oldest));
         let skipped = last_old_event(|after| is_next_before(&reads, bank, after, from)).await?;
         let mut journal = Self {
             reads,
             bank,
             skipped,
             last_event: skipped,
-            last_by_hand,
+            unmatched,
+            displaced,
             events_read: 0,
             bookings: BTreeMap::new(),
             by_reference: references
@@ -156,21 +161,13 @@ impl Journal {
                 .map(|reference| (unpadded(reference).to_owned(), Vec::new()))
                 .collect(),
             by_amount: entries().map(|entry| (entry.fen, Vec::new())).collect(),
-            reports: Vec::new(),
-            has_bank_dates: false,
             bank_account: None,
         };
-        let last_doubtful_event = last_reversed_event.max(last_equal_event);
-        if booked.is_empty() && last_doubtful_event <= skipped && entries().all(|it| it.fen > 0) {
+        if booked.is_empty() && last_reversed_event <= skipped && entries().all(|it| it.fen > 0) {
             return Ok(journal);
         }
         booked.into_iter().filter(|it| it.event <= skipped).for_each(|it| journal.store(Some(it)));
         journal.catch_up().await?;
-        // Only the earlier events can say whether this bank usually dates its bookings.
-        let is_late = |it: &Booking| it.fen > 0 && it.bank_date.is_none() && it.date > oldest;
-        if !journal.has_bank_dates && journal.bookings.values().any(is_late) {
-            journal.read_all().await?;
-        }
         Ok(journal)
     }
 
@@ -179,7 +176,6 @@ impl Journal {
         if self.skipped > 0 {
             (self.skipped, self.last_event) = (0, 0);
             self.bookings.clear();
-            self.reports.clear();
             self.by_reference.values_mut().chain(self.by_amount.values_mut()).for_each(Vec::clear);
         }
         self.catch_up().await
@@ -201,9 +197,7 @@ impl Journal {
                 }
                 (Some(What::PaymentDated(payment)), Some(booking)) => {
                     booking.bank_date = Some(parse_date(&payment.bank_date)?);
-                    self.has_bank_dates = true;
-                    booking.is_imported = !payment.bank_account.is_empty();
-                    if booking.is_imported && payment.bank_account != UNSHOWN_ACCOUNT {
+                    if !["", UNSHOWN_ACCOUNT].contains(&payment.bank_account.as_str()) {
                         self.bank_account = Some(payment.bank_account.clone());
                     }
                 }
@@ -217,16 +211,25 @@ impl Journal {
         Ok(())
     }
 
-    /// Records a reversal or a report, or returns the payment that the event booked.
+    /// Records a reversal, or returns the payment that the event booked.
     fn record(&mut self, event: &Event) -> Result<Option<Booking>> {
         match &event.what {
             Some(What::Reversed(reversal)) => {
                 self.bookings.entry(reversal.reversed_event).and_modify(|of| of.is_reversed = true);
             }
-            Some(What::BalanceReported(report)) => {
-                let date = parse_date(&report.as_of_date)?;
-                let fen = parse_signed_fen(&report.balance_yuan)?;
-                self.reports.push((event.event, DatedBalance { date, fen }));
+            // The statement's reference and date replace those of the booking.
+            Some(What::PaymentMatched(entry)) => {
+                let (booking, fen) = (entry.booking_event, parse_signed_fen(&entry.amount_yuan)?);
+                let booked = unpadded(&entry.booked_reference);
+                let undated = booked.rsplit_once('@').map_or(booked, |(undated, _)| undated);
+                let lists = [self.by_reference.get_mut(undated), self.by_amount.get_mut(&fen)];
+                lists.into_iter().flatten().for_each(|events| events.retain(|it| *it != booking));
+                return Ok(Some(Booking {
+                    account: Some(entry.account_id).filter(|it| *it != 0),
+                    reference: Some(entry.bank_reference.clone()),
+                    bank_date: Some(parse_date(&entry.bank_date)?),
+                    ..Booking::new(booking, day(event.ledger_time_ms)?, fen)
+                }));
             }
             Some(What::InstructionConfirmed(paid)) => {
                 let instruction = Some((paid.date.clone(), paid.trade_number));
@@ -282,15 +285,9 @@ impl Journal {
         events.map(|event| &self.bookings[event]).filter(|booking| !booking.is_reversed)
     }
 
-    pub(super) fn booking(&self, event: u64) -> Option<&Booking> {
-        self.bookings.get(&event)
-    }
-
-    /// Returns whether a clerk may have typed the reference of a booking with an imported amount.
-    pub(super) fn is_by_hand(&self, booking: &Booking) -> bool {
-        Some(&booking.event) <= self.last_by_hand.get(&booking.fen)
-            && !booking.is_imported
-            && booking.instruction.is_none()
+    /// Returns whether a reference is used up by a payment that the bank lists under another one.
+    pub(super) fn is_displaced(&self, reference: Option<&str>) -> bool {
+        reference.is_some_and(|it| self.displaced.contains(it))
     }
 
     /// Returns the payout that explains a debit. Each payout explains only one debit. `may_be_later`
@@ -324,41 +321,41 @@ fn nearby_dated_references(entry: &Entry) -> Vec<String> {
     (-3..=3).filter_map(dated).collect()
 }
 
-/// The ledger's knowledge of an import's references and amounts.
+/// The ledger's knowledge of an import's references.
 #[derive(Default)]
 struct Found {
-    /// The bookings under the references, oldest first. Their amounts are unknown, and equal no
-    /// entry's amount.
+    /// The bookings under the references, oldest first.
     booked: Vec<Booking>,
     last_reversed_event: u64,
-    last_by_hand: HashMap<i64, u64>,
+    unmatched: HashSet<u64>,
+    displaced: HashSet<String>,
 }
 
-async fn find_bookings(
-    reads: &ReadClient,
-    bank_id: u32,
-    references: Vec<String>,
-    credits: BTreeSet<i64>,
-) -> Result<Found> {
+async fn find_bookings(reads: &ReadClient, bank_id: u32, references: Vec<String>) -> Result<Found> {
     let (mut bookings, mut found) = (BTreeMap::new(), Found::default());
-    let (mut references, mut credits) = (references.into_iter(), credits.into_iter());
-    while references.len() + credits.len() > 0 {
-        let amounts: Vec<i64> = credits.by_ref().take(REFERENCES_PER_CALL).collect();
-        let request = FindPaymentsRequest {
-            bank_id,
-            bank_references: references.by_ref().take(REFERENCES_PER_CALL).collect(),
-            amounts_yuan: amounts.iter().copied().map(format_fen).collect(),
-            ..Default::default()
-        };
+    for references in references.chunks(REFERENCES_PER_CALL) {
+        let bank_references = references.to_vec();
+        let request = FindPaymentsRequest { bank_id, bank_references, ..Default::default() };
         let reply = reads.find_payments(request).await?;
         found.last_reversed_event = reply.last_reversed_event;
-        found.last_by_hand.extend(amounts.into_iter().zip(reply.last_equal_events));
         for payment in reply.payments {
-            let booking = Booking::new(payment.event, day(payment.booked_at_ms)?, i64::MAX);
-            bookings.insert(
-                payment.event,
-                Booking { reference: Some(payment.bank_reference), ..booking },
-            );
+            let booking = match &payment.manual {
+                Some(manual) if manual.matched_reference.is_empty() => {
+                    found.unmatched.insert(payment.event);
+                    Booking::manual(manual)?
+                }
+                Some(manual)
+                    if unpadded(&manual.bank_reference) == unpadded(&payment.bank_reference) =>
+                {
+                    found.displaced.insert(payment.bank_reference);
+                    continue;
+                }
+                _ => Booking {
+                    reference: Some(payment.bank_reference),
+                    ..Booking::new(payment.event, day(payment.booked_at_ms)?, UNREAD_FEN)
+                },
+            };
+            bookings.insert(payment.event, booking);
         }
     }
     Ok(Found { booked: bookings.into_values().collect(), ..found })

@@ -1,11 +1,12 @@
 //! `bank import`: books the incoming payments of bank statements.
 //!
-//! The command works in four steps, and only the last step writes:
+//! The command works in four steps, and only the last step books money:
 //!
 //! 1. `file` reads each file into the types of `statement`, through `table` or `camt`.
 //! 2. `continuity` checks the balances, and `plan` decides what to do with each entry.
 //! 3. `history` compares the plan with the bank's events, which `journal` reads. `settlement`
-//!    compares it with the bank's payment instructions, and `excess` with the closing balance.
+//!    compares it with the bank's payment instructions, `manual` with the bookings by hand, and
+//!    `excess` with the closing balance.
 //! 4. `booking` sends the deposits and the closing balance.
 //!
 //! The ledger books a bank reference only once. That makes every write idempotent, so the command
@@ -15,6 +16,7 @@ mod booking;
 mod excess;
 mod history;
 mod journal;
+mod manual;
 #[cfg(test)]
 mod output_tests;
 mod report;
@@ -34,10 +36,11 @@ use registry_presentation::say;
 
 use self::booking::Booker;
 use self::history::History;
+use self::manual::{Match, Unmatched};
 use self::settlement::{Instructions, is_new};
 
 /// The bank account of a payment whose statement does not show it. A booking by hand has no account
-/// at all, so later imports can tell the two apart.
+/// at all, so the ledger can tell the two apart.
 const UNSHOWN_ACCOUNT: &str = "*";
 
 #[derive(Debug, Args)]
@@ -55,6 +58,10 @@ pub struct Import {
     /// Leave out the entry with this bank reference. Repeatable.
     #[arg(long, value_name = "BANK_REFERENCE")]
     skip: Vec<String>,
+    /// Record that the credit with this bank reference is the payment that this event booked by hand.
+    /// Repeatable.
+    #[arg(long = "match", value_name = "BANK_REFERENCE=EVENT")]
+    matches: Vec<Match>,
     /// Import a statement even if its opening balance does not match the previous statement or the
     /// bank's last reported balance.
     #[arg(long)]
@@ -84,8 +91,7 @@ impl Import {
 
         let bank = own::bank(self.bank, global)?;
         statements.iter().try_for_each(|statement| statement.check_issuer(bank))?;
-        let names_account = statements.iter().any(|it| it.shown_account().is_some());
-        let mut history = History::read(global.reads()?, bank, &items, names_account).await?;
+        let mut history = History::read(global.reads()?, bank, &items, &statements).await?;
         let gap =
             registry_bank_statements::continuity::gap_after_report(&statements, history.reported);
         self.tolerate(gap, &mut notes)?;
@@ -106,9 +112,9 @@ impl Import {
         }
         let mut instructions = Instructions::read(&global.reads()?, bank, &items, &history).await?;
         // A payout of the same amount must not take a debit that names its instruction.
-        instructions.identify(&mut items, |outcome| *outcome == Outcome::Debit);
+        instructions.identify(&mut items, &history, |outcome| *outcome == Outcome::Debit);
         history.apply(&mut items, &is_continuous);
-        instructions.identify(&mut items, |outcome| {
+        instructions.identify(&mut items, &history, |outcome| {
             is_new(outcome)
                 || matches!(
                     outcome,
@@ -119,15 +125,33 @@ impl Import {
                 )
         });
         instructions.hold_similar(&mut items, history.agreed(), &is_continuous);
-        let closing = registry_bank_statements::continuity::closing_to_report(&statements, None);
-        excess::hold(&global.reads()?, bank, &mut items, closing, &mut history).await?;
+        let (reads, client) = (global.reads()?, global.bank()?);
+        let is_the_bank = global.holder()?.is_some_and(|holder| holder.role == "bank");
+        let own_client = is_the_bank.then_some(&client);
+        let mut unmatched = Unmatched::read(&reads, own_client, bank, &items, &history).await?;
+        for of in &self.matches {
+            unmatched.record(&client, bank, &mut items, of).await?;
+        }
+        unmatched.hold(&mut items, history.agreed());
+        if let Some(closing) =
+            registry_bank_statements::continuity::closing_to_report(&statements, None)
+        {
+            excess::hold(&reads, bank, &mut items, closing, &mut history).await?;
+        }
 
         let mut booker = Booker::new(global, bank, bank_account)?;
         for (index, number) in instructions.paid {
-            booker.confirm(&mut items[index], number).await?;
+            let item = &mut items[index];
+            match unmatched.twin(item, history.agreed()) {
+                Some(twin) => {
+                    let booked = twin.summary();
+                    item.outcome =
+                        Outcome::Review(ReviewReason::InstructionBooked { number, booked });
+                }
+                None => booker.confirm(item, number).await?,
+            }
         }
         booker.book(&mut items, &mut history, &is_continuous).await?;
-        let is_the_bank = global.holder()?.is_some_and(|holder| holder.role == "bank");
         let balance = match registry_bank_statements::continuity::closing_to_report(
             &statements,
             history.reported,

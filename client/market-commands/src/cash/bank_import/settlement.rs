@@ -17,11 +17,13 @@ use time::macros::format_description;
 use time::{Date, Duration};
 
 use super::history::History;
-use super::journal::{DATE_ERROR, parse_date};
+use super::journal::parse_date;
 
 /// Maximum delay between a settlement day and the banks' payment. It covers the longest public
 /// holiday, and a delivery that ends some days late.
 const PAYMENT_DELAY: Duration = Duration::days(14);
+/// How far the date of a confirmation by hand may be from the date in the statement.
+const DATE_ERROR: Duration = Duration::days(3);
 /// Words that make an entry doubtful. 结算 alone also names ordinary transfers.
 const SETTLEMENT_WORDS: [&str; 5] = ["SETTLEMENT", "清算", "交收", "结算款", "交易结算"];
 
@@ -99,10 +101,11 @@ impl Instructions {
     }
 
     /// Marks each unexplained entry that has an open instruction's number and amount. Holds such an
-    /// entry if a clerk has booked it as new money.
+    /// entry if its reference is booked as new money.
     pub(super) fn identify(
         &mut self,
         items: &mut [Item<'_>],
+        history: &History,
         is_unexplained: fn(&Outcome) -> bool,
     ) {
         for (index, item) in items
@@ -116,8 +119,10 @@ impl Instructions {
             };
             let Some(place) = self.unmatched.iter().position(is_it) else { continue };
             self.unmatched.remove(place);
-            if item.outcome == Outcome::AlreadyBooked {
-                item.outcome = Outcome::Review(ReviewReason::InstructionBooked { number });
+            let booking = history.booking_of(item.entry);
+            if let Some(booking) = booking.filter(|_| item.outcome == Outcome::AlreadyBooked) {
+                let booked = booking.summary();
+                item.outcome = Outcome::Review(ReviewReason::InstructionBooked { number, booked });
             } else {
                 self.paid.push((index, number));
                 (item.outcome, item.account) = (Outcome::Settlement, None);
