@@ -45,16 +45,36 @@ pub enum ReviewReason {
     OtherCurrency,
     ZeroAmount,
     UnsplitBatch,
-    UnconfirmedWithdrawal { withdrawal: u64 },
+    UnconfirmedWithdrawal {
+        withdrawal: u64,
+    },
     UnexplainedDebit,
-    BookedDifferently(Booked),
-    BookedUnderOtherReference { reference: String },
-    BookedAndReversed { event: u64 },
-    PossiblyBooked(Booked),
-    PossiblySettlement { day: Date },
-    InstructionBooked { number: String, booked: Booked },
+    /// `free_reference` is the reference under which a second payment can be booked.
+    BookedDifferently {
+        booked: Booked,
+        free_reference: String,
+    },
+    BookedUnderOtherReference {
+        reference: String,
+    },
+    BookedAndReversed {
+        event: u64,
+    },
+    PossiblyBooked {
+        booked: Booked,
+        reference: String,
+    },
+    PossiblySettlement {
+        day: Date,
+    },
+    InstructionBooked {
+        number: String,
+        booked: Booked,
+    },
     OutsidePeriod,
-    PeriodReconciled { reported: Date },
+    PeriodReconciled {
+        reported: Date,
+    },
     ExceedsBalance,
 }
 
@@ -170,13 +190,13 @@ impl ReviewReason {
                      pay it again. If it paid a confirmed one, use --skip."
                 ),
             ),
-            Self::BookedDifferently(booked) => {
+            Self::BookedDifferently { booked, free_reference } => {
                 let booked = booked.describe();
                 let explanation = sentence!(
                     "This reference is booked with another amount, account or date. {booked} If that \
                      booking is wrong, ask the officers to reverse it with `cash reverse`. Only if \
                      the bank confirms a second payment, book this entry with --bank-reference \
-                     REFERENCE@YYYY-MM-DD and --bank-date."
+                     {free_reference} and --bank-date."
                 );
                 ("BOOKED_DIFFERENTLY", explanation)
             }
@@ -195,14 +215,14 @@ impl ReviewReason {
                      has booked it, book it again with its --bank-reference and --bank-date."
                 ),
             ),
-            Self::PossiblyBooked(booked) => {
+            Self::PossiblyBooked { booked, reference } => {
                 let (event, booked) = (booked.event, booked.describe());
                 let explanation = sentence!(
                     "This credit may be booked by hand. {booked} No statement has listed that \
-                     booking yet. If it is this credit, import again with --match \
-                     REFERENCE={event}, or have officers reverse it if its account is wrong. If it \
-                     is another payment, import both statements together, or book this credit with \
-                     its --bank-reference and --bank-date."
+                     booking yet, so compare the payers. If it is another payment, book this credit \
+                     with its --bank-reference and --bank-date. If it is this credit, import again \
+                     with --match {reference}={event}, or have officers reverse it if its account is \
+                     wrong."
                 );
                 ("POSSIBLY_BOOKED", explanation)
             }
@@ -218,9 +238,10 @@ impl ReviewReason {
             Self::InstructionBooked { number, booked } => {
                 let booked = booked.describe();
                 let explanation = sentence!(
-                    "This entry pays instruction {number}, which is already counted, but it may also \
-                     be booked as new money. {booked} If that booking is this entry, have officers \
-                     reverse it, and import again. Otherwise run `cash confirm-instruction`."
+                    "This entry may pay instruction {number}, which is already counted, and may also \
+                     be booked as new money. {booked} If that booking is the instruction's payment, \
+                     have officers reverse it. Otherwise confirm the instruction's real payment with \
+                     `cash confirm-instruction`. Then import again."
                 );
                 ("BOOKED_DIFFERENTLY", explanation)
             }

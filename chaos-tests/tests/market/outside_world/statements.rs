@@ -42,9 +42,8 @@ impl World {
             self.review(entry, &line).await.with_context(|| format!("{entry:?}: {line}"))?;
             if line["reason"] == "POSSIBLY_BOOKED" {
                 let words = line["explanation"].as_str().unwrap_or_default().split([' ', ',']);
-                let mut events = words.filter_map(|word| word.strip_prefix("REFERENCE="));
-                let event = events.next().context("the review names no event")?;
-                matches.push(format!("--match={}={event}", entry.reference));
+                let named = words.skip_while(|word| *word != "--match").nth(1);
+                matches.push(format!("--match={}", named.context("the review has no remedy")?));
             }
         }
         if !matches.is_empty() {

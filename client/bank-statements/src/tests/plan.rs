@@ -71,9 +71,9 @@ fn explanations_with_arguments_are_translated_only_for_people() {
     let (date, reference) = (time::Date::MAX, "A".to_owned());
     let booked = Booked { event: 7, date, fen: Some(5), account: None, reference };
     let reasons = [
-        ReviewReason::PossiblyBooked(booked.clone()),
+        ReviewReason::PossiblyBooked { booked: booked.clone(), reference: "B".to_owned() },
         ReviewReason::UnconfirmedWithdrawal { withdrawal: 7 },
-        ReviewReason::BookedDifferently(booked),
+        ReviewReason::BookedDifferently { booked, free_reference: "B".to_owned() },
         ReviewReason::BookedUnderOtherReference { reference: "7: A; B".to_owned() },
     ];
     for reason in reasons {

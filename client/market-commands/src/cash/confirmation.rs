@@ -8,6 +8,7 @@ use registry_command_context::own;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
+use registry_support::errors::Advice;
 
 #[derive(Debug, Args)]
 pub struct ConfirmInstruction {
@@ -38,7 +39,14 @@ impl ConfirmInstruction {
         let record = Record::default()
             .with("instruction_number", request.instruction_number.as_str())
             .with("bank_reference", request.bank_reference.as_str());
-        let reply = global.bank()?.confirm_instruction(request).await?;
+        let reply = match global.bank()?.confirm_instruction(request).await {
+            Err(error) if error.is_rejected_with("PAYMENT_BOOKED") => {
+                let advice = "check the reference. If this payment was booked as a deposit, have \
+                              officers reverse that booking, and then confirm it again";
+                return Err(anyhow::Error::new(error).context(Advice(advice.to_owned())));
+            }
+            reply => reply?,
+        };
         Ok(Page::default().one(record).stamp(stamp(reply.stamp)))
     }
 }

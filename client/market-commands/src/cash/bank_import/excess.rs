@@ -38,7 +38,7 @@ pub(super) async fn hold(
     // A credit that is held may or may not be a part of the excess.
     let held = items
         .iter()
-        .filter(|it| matches!(it.outcome, Outcome::Review(ReviewReason::PossiblyBooked(_))));
+        .filter(|it| matches!(it.outcome, Outcome::Review(ReviewReason::PossiblyBooked { .. })));
     let held_fen: i64 = held.map(|it| it.entry.fen).sum();
     let planned_fen = planned(items);
     let excesses = [whole_excess_fen + held_fen, whole_excess_fen, planned_fen - room.fen];

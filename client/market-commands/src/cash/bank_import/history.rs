@@ -128,8 +128,9 @@ impl History {
     pub(super) fn mark_if_booked(&self, item: &mut Item<'_>, is_continuous: bool) -> bool {
         let entry = item.entry;
         let Some(booking) = self.booking_of(entry) else {
-            if self.journal.is_displaced(entry.reference.as_deref()) {
-                item.dated_reference = dated_reference(entry);
+            // A clerk has typed this reference for a payment that the bank lists under another one.
+            if entry.reference.as_ref().is_some_and(|it| self.journal.used.contains(it)) {
+                item.dated_reference = self.dated_reference(entry);
             }
             let is_booked = |of: &String| !self.journal.with_reference(Some(of)).is_empty();
             let Some(reference) = entry.related_reference.clone().filter(is_booked) else {
@@ -144,7 +145,9 @@ impl History {
         let agreed = agreed.filter(|agreed| *agreed < entry.date && is_continuous).max();
         let is_before = |booking: &&Booking| Some(booking.latest_date()) <= agreed;
         let earlier = self.journal.with_reference(entry.reference.as_deref());
-        if let Some(reference) = dated_reference(entry).filter(|_| earlier.iter().all(is_before)) {
+        if let Some(reference) =
+            self.dated_reference(entry).filter(|_| earlier.iter().all(is_before))
+        {
             item.dated_reference = Some(reference);
             return false;
         }
@@ -159,7 +162,10 @@ impl History {
                     .filter(|_| booking.latest_date() >= entry.date || booking.fen == entry.fen)
                 {
                     Some(day) => ReviewReason::PossiblySettlement { day },
-                    None => ReviewReason::BookedDifferently(booking.summary()),
+                    None => ReviewReason::BookedDifferently {
+                        booked: booking.summary(),
+                        free_reference: self.dated_reference(entry).unwrap_or_default(),
+                    },
                 },
             );
         } else if booking.instruction.is_some() {
@@ -168,6 +174,15 @@ impl History {
             (item.outcome, item.account) = (Outcome::AlreadyBooked, booking.account);
         }
         true
+    }
+
+    /// Returns the reference for a payment whose own reference is used up, such as `0001@2027-01-05`.
+    /// If a clerk has typed that for another payment, the `@` is doubled. Returns `None` if the result
+    /// would exceed the ledger's limit.
+    pub(super) fn dated_reference(&self, entry: &Entry) -> Option<String> {
+        let (own, date) = (entry.reference.as_ref()?, entry.date);
+        let mut references = ["@", "@@"].map(|sign| format!("{own}{sign}{date}")).into_iter();
+        references.find(|it| !self.journal.used.contains(it) && it.len() <= REFERENCE_LIMIT_BYTES)
     }
 
     /// Returns the booking under an entry's reference, preferably one of the entry's date.
@@ -222,11 +237,4 @@ pub(super) fn fits(booking: &Booking, item: &Item<'_>) -> bool {
 /// Returns whether a booking and a credit have the same account, or one of them has no account.
 pub(super) fn fits_account(booking: &Booking, item: &Item<'_>) -> bool {
     item.account.zip(booking.account).is_none_or(|(named, booked)| named == booked)
-}
-
-/// Returns the reference for a payment whose own reference the bank has used on an earlier day, such
-/// as `0001@2027-01-05`. Returns `None` if that would exceed the ledger's limit.
-pub(super) fn dated_reference(entry: &Entry) -> Option<String> {
-    let reference = format!("{}@{}", entry.reference.as_ref()?, entry.date);
-    (reference.len() <= REFERENCE_LIMIT_BYTES).then_some(reference)
 }

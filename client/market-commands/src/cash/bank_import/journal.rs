@@ -111,8 +111,8 @@ pub(super) struct Journal {
     last_event: u64,
     /// The bookings by hand under an imported reference that no statement has listed yet.
     pub(super) unmatched: HashSet<u64>,
-    /// The imported references that a clerk has typed for another entry's payment.
-    displaced: HashSet<String>,
+    /// The imported references, with or without a date, that the ledger would refuse.
+    pub(super) used: HashSet<String>,
     pub(super) events_read: u64,
     /// The stored bookings, keyed by event number.
     bookings: BTreeMap<u64, Booking>,
@@ -140,7 +140,7 @@ impl Journal {
             .collect();
         let wanted =
             references.iter().cloned().chain(entries().flat_map(nearby_dated_references)).collect();
-        let Found { booked, last_reversed_event, unmatched, displaced } =
+        let Found { booked, last_reversed_event, unmatched, used } =
             find_bookings(&reads, bank, wanted).await?;
         let oldest = entries().map(|entry| entry.date).min().unwrap_or(Date::MAX);
         // A reference that is used again is judged by the bookings since the books last agreed.
@@ -153,7 +153,7 @@ impl Journal {
             skipped,
             last_event: skipped,
             unmatched,
-            displaced,
+            used,
             events_read: 0,
             bookings: BTreeMap::new(),
             by_reference: references
@@ -259,7 +259,8 @@ impl Journal {
         if let Some((undated, date)) = unknown.and_then(|whole| whole.rsplit_once('@'))
             && let Ok(date) = parse_date(date)
         {
-            (reference, booking.bank_date) = (Some(undated), booking.bank_date.or(Some(date)));
+            (reference, booking.bank_date) =
+                (Some(undated.trim_end_matches('@')), booking.bank_date.or(Some(date)));
         }
         if let Some(events) = reference.and_then(|of| self.by_reference.get_mut(of)) {
             // The ledger accepts a reference again only after a reversal, so this is a correction.
@@ -283,11 +284,6 @@ impl Journal {
     pub(super) fn with_amount(&self, fen: i64) -> impl Iterator<Item = &Booking> {
         let events = self.by_amount.get(&fen).into_iter().flatten();
         events.map(|event| &self.bookings[event]).filter(|booking| !booking.is_reversed)
-    }
-
-    /// Returns whether a reference is used up by a payment that the bank lists under another one.
-    pub(super) fn is_displaced(&self, reference: Option<&str>) -> bool {
-        reference.is_some_and(|it| self.displaced.contains(it))
     }
 
     /// Returns the payout that explains a debit. Each payout explains only one debit. `may_be_later`
@@ -318,7 +314,8 @@ fn nearby_dated_references(entry: &Entry) -> Vec<String> {
             entry.date.checked_add(Duration::days(days))?
         ))
     };
-    (-3..=3).filter_map(dated).collect()
+    let doubled = entry.reference.iter().map(|own| format!("{own}@@{}", entry.date));
+    (-3..=3).filter_map(dated).chain(doubled).collect()
 }
 
 /// The ledger's knowledge of an import's references.
@@ -328,7 +325,7 @@ struct Found {
     booked: Vec<Booking>,
     last_reversed_event: u64,
     unmatched: HashSet<u64>,
-    displaced: HashSet<String>,
+    used: HashSet<String>,
 }
 
 async fn find_bookings(reads: &ReadClient, bank_id: u32, references: Vec<String>) -> Result<Found> {
@@ -339,6 +336,7 @@ async fn find_bookings(reads: &ReadClient, bank_id: u32, references: Vec<String>
         let reply = reads.find_payments(request).await?;
         found.last_reversed_event = reply.last_reversed_event;
         for payment in reply.payments {
+            found.used.insert(payment.bank_reference.clone());
             let booking = match &payment.manual {
                 Some(manual) if manual.matched_reference.is_empty() => {
                     found.unmatched.insert(payment.event);
@@ -347,7 +345,6 @@ async fn find_bookings(reads: &ReadClient, bank_id: u32, references: Vec<String>
                 Some(manual)
                     if unpadded(&manual.bank_reference) == unpadded(&payment.bank_reference) =>
                 {
-                    found.displaced.insert(payment.bank_reference);
                     continue;
                 }
                 _ => Booking {

@@ -10,7 +10,7 @@ use anyhow::{Result, bail};
 use futures::{StreamExt as _, TryStreamExt as _};
 use registry_bank_statements::outcome::{Outcome, ReviewReason};
 use registry_bank_statements::plan::Item;
-use registry_bank_statements::statement::normalise;
+use registry_bank_statements::statement::{Entry, normalise};
 use registry_client::amount::format_fen;
 use registry_client::proto::{FindPaymentsRequest, MatchPaymentRequest};
 use registry_client::{BankClient, ReadClient};
@@ -18,7 +18,7 @@ use registry_presentation::say;
 use registry_support::errors::Usage;
 use time::Date;
 
-use super::history::{History, dated_reference, fits_account};
+use super::history::{History, fits_account};
 use super::journal::Booking;
 
 /// The node's limit for the amounts of one search.
@@ -55,19 +55,22 @@ impl Match {
     }
 }
 
-fn request(bank_id: u32, item: &Item<'_>, booking: &Booking) -> MatchPaymentRequest {
+/// Returns the request that matches an entry with a booking. `reference` is `None` if the booking
+/// has the entry's reference.
+fn request(
+    bank_id: u32,
+    entry: &Entry,
+    booking: &Booking,
+    reference: Option<String>,
+) -> MatchPaymentRequest {
     let booked_reference = booking.reference.clone().unwrap_or_default();
-    let is_own = match &item.outcome {
-        Outcome::Review(ReviewReason::BookedDifferently(booked)) => booked.event == booking.event,
-        other => *other == Outcome::AlreadyBooked,
-    };
     MatchPaymentRequest {
         request_id: String::new(),
         bank_id,
-        bank_reference: item.reference().filter(|_| !is_own).unwrap_or(&booked_reference).into(),
+        bank_reference: reference.unwrap_or_else(|| booked_reference.clone()),
         booked_reference,
-        amount_yuan: format_fen(item.entry.fen),
-        bank_date: item.entry.date.to_string(),
+        amount_yuan: format_fen(entry.fen),
+        bank_date: entry.date.to_string(),
     }
 }
 
@@ -90,8 +93,10 @@ impl Unmatched {
             .filter(|(_, booking)| history.journal.unmatched.contains(&booking.event))
             .collect();
         if let Some(client) = client {
-            let requests: Vec<_> =
-                listed.iter().map(|(item, booking)| request(bank_id, item, booking)).collect();
+            let requests: Vec<_> = listed
+                .iter()
+                .map(|(item, booking)| request(bank_id, item.entry, booking, None))
+                .collect();
             let send = async |request| match client.match_payment(request).await {
                 // Another import has just matched the payment.
                 Err(error) if !error.is_rejected_with("UNKNOWN_PAYMENT") => Err(error),
@@ -120,38 +125,40 @@ impl Unmatched {
         Ok(Self(by_amount))
     }
 
-    /// Records a match that the clerk has asked for. Repeating it changes nothing.
-    pub(super) async fn record(
-        &mut self,
-        client: &BankClient,
+    /// Returns the request for a match that the clerk has asked for, or `None` if it is recorded.
+    pub(super) fn request(
+        &self,
         bank_id: u32,
-        items: &mut [Item<'_>],
+        items: &[Item<'_>],
+        history: &History,
         of: &Match,
-    ) -> Result<()> {
+    ) -> Result<Option<MatchPaymentRequest>> {
         let Match { reference, event } = of;
-        let Some(item) = items.iter_mut().find(|item| of.names(item)) else {
+        let Some(item) = items.iter().find(|item| of.names(item)) else {
             bail!(Usage(say!("--match names the bank reference {reference}, which no credit has")));
         };
-        if item.outcome == Outcome::AlreadyBooked {
-            return Ok(());
+        let is_own = history.booking_of(item.entry).is_some_and(|it| it.event == *event);
+        if is_own && item.outcome == Outcome::AlreadyBooked {
+            return Ok(None);
         }
-        let equal = self.0.entry(item.entry.fen).or_default();
-        let is_it = |it: &Booking| it.event == *event && fits_account(it, item);
-        let Some(place) = equal.iter().position(is_it).filter(|_| can_be_matched(item)) else {
+        let mut equal = self.0.get(&item.entry.fen).into_iter().flatten();
+        let Some(booking) =
+            equal.find(|it| it.event == *event && fits_account(it, item) && can_be_matched(item))
+        else {
             bail!(Usage(say!(
                 "entry {reference} cannot be matched with event {event}. The event must be an \
                  unmatched booking by hand with the entry's amount and account. Officers reverse a \
                  booking with a wrong amount or account"
             )));
         };
-        let booking = equal.remove(place);
-        if matches!(&item.outcome, Outcome::Review(ReviewReason::BookedDifferently(it)) if it.event != *event)
-        {
-            item.dated_reference = dated_reference(item.entry);
-        }
-        client.match_payment(request(bank_id, item, &booking)).await?;
-        (item.outcome, item.account) = (Outcome::AlreadyBooked, booking.account);
-        Ok(())
+        let listed = match &item.outcome {
+            _ if is_own => None,
+            Outcome::Review(ReviewReason::BookedDifferently { free_reference, .. }) => {
+                Some(free_reference.clone())
+            }
+            _ => item.reference().map(str::to_owned),
+        };
+        Ok(Some(request(bank_id, item.entry, booking, listed)))
     }
 
     /// Returns an unmatched payment that may be this credit. `agreed` is the last date on which the
@@ -174,14 +181,12 @@ impl Unmatched {
             let Some(twin) = self.twin(item, agreed).filter(|_| can_be_matched(item)) else {
                 continue;
             };
-            let has_better_reason = match item.outcome {
-                Outcome::Review(ReviewReason::BookedDifferently(_)) => !fits_account(twin, item),
-                ref other => {
-                    matches!(other, Outcome::Review(ReviewReason::PeriodReconciled { .. }))
-                }
-            };
-            if !has_better_reason {
-                item.outcome = Outcome::Review(ReviewReason::PossiblyBooked(twin.summary()));
+            let is_used =
+                matches!(item.outcome, Outcome::Review(ReviewReason::BookedDifferently { .. }));
+            if !is_used || fits_account(twin, item) {
+                let reference = item.entry.reference.clone().unwrap_or_default();
+                let reason = ReviewReason::PossiblyBooked { booked: twin.summary(), reference };
+                item.outcome = Outcome::Review(reason);
             }
         }
     }
@@ -194,7 +199,7 @@ fn can_be_matched(item: &Item<'_>) -> bool {
         || matches!(
             item.outcome,
             Outcome::Review(
-                BookedDifferently(_) | PossiblySettlement { .. } | PeriodReconciled { .. }
+                BookedDifferently { .. } | PossiblySettlement { .. } | PeriodReconciled { .. }
             )
         )
 }

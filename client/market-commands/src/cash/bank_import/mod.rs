@@ -36,6 +36,7 @@ use registry_presentation::say;
 
 use self::booking::Booker;
 use self::history::History;
+use self::journal::Booking;
 use self::manual::{Match, Unmatched};
 use self::settlement::{Instructions, is_new};
 
@@ -43,7 +44,7 @@ use self::settlement::{Instructions, is_new};
 /// at all, so the ledger can tell the two apart.
 const UNSHOWN_ACCOUNT: &str = "*";
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub struct Import {
     /// Statements of one bank, in any order: CSV, xlsx, xls, camt XML or zip.
     #[arg(required = true, value_name = "FILE")]
@@ -128,9 +129,26 @@ impl Import {
         let (reads, client) = (global.reads()?, global.bank()?);
         let is_the_bank = global.holder()?.is_some_and(|holder| holder.role == "bank");
         let own_client = is_the_bank.then_some(&client);
-        let mut unmatched = Unmatched::read(&reads, own_client, bank, &items, &history).await?;
-        for of in &self.matches {
-            unmatched.record(&client, bank, &mut items, of).await?;
+        instructions.hold_booked(&mut items, |item| {
+            let own =
+                history.booking_of(item.entry).filter(|_| item.outcome == Outcome::AlreadyBooked);
+            own.filter(|it| history.journal.unmatched.contains(&it.event)).map(Booking::summary)
+        });
+        let unmatched = Unmatched::read(&reads, own_client, bank, &items, &history).await?;
+        instructions.hold_booked(&mut items, |item| {
+            let is_doubtful =
+                matches!(item.outcome, Outcome::Review(ReviewReason::PossiblySettlement { .. }));
+            unmatched.twin(item, history.agreed()).filter(|_| is_doubtful).map(Booking::summary)
+        });
+        if !self.matches.is_empty() {
+            let request = |of| unmatched.request(bank, &items, &history, of);
+            for request in
+                self.matches.iter().map(request).collect::<Result<Vec<_>>>()?.into_iter().flatten()
+            {
+                client.match_payment(request).await?;
+            }
+            // A match can change the outcome of other entries too.
+            return Box::pin(Self { matches: Vec::new(), ..self.clone() }.run(global)).await;
         }
         unmatched.hold(&mut items, history.agreed());
         if let Some(closing) =

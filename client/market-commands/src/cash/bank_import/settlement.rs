@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use registry_bank_statements::outcome::{Outcome, ReviewReason};
+use registry_bank_statements::outcome::{Booked, Outcome, ReviewReason};
 use registry_bank_statements::plan::Item;
 use registry_client::ReadClient;
 use registry_client::amount::parse_signed_fen;
@@ -126,6 +126,37 @@ impl Instructions {
             } else {
                 self.paid.push((index, number));
                 (item.outcome, item.account) = (Outcome::Settlement, None);
+            }
+        }
+    }
+
+    /// Returns the open instruction that has an entry's amount, and is not later than the entry.
+    fn open_equal(&self, item: &Item<'_>) -> Option<&Unmatched> {
+        self.unmatched.iter().find(|it| {
+            it.paid.is_none()
+                && !it.number.is_empty()
+                && it.fen == item.entry.fen
+                && it.date <= item.entry.date
+        })
+    }
+
+    /// Holds each credit that may pay an open instruction, if `by_hand` finds a booking by hand that
+    /// may be that credit.
+    pub(super) fn hold_booked(
+        &self,
+        items: &mut [Item<'_>],
+        by_hand: impl Fn(&Item<'_>) -> Option<Booked>,
+    ) {
+        for item in items {
+            let Some(Unmatched { number, date, .. }) = self.open_equal(item) else { continue };
+            if let Some(booked) = by_hand(item) {
+                let number = number.clone();
+                item.outcome = Outcome::Review(ReviewReason::InstructionBooked { number, booked });
+            } else if matches!(
+                item.outcome,
+                Outcome::Review(ReviewReason::BookedAndReversed { .. })
+            ) {
+                item.outcome = Outcome::Review(ReviewReason::PossiblySettlement { day: *date });
             }
         }
     }
