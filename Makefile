@@ -104,7 +104,7 @@ chaos: build ## Tests simulated and real clusters under faults, and writes targe
 	@$(BIN)/nemesis --minutes=$(or $(MINUTES),5)
 
 outside-world: build ## Settles days with mistakes among banks and an exchange that keep their own books (DAYS=1000 SEED=1)
-	@export WORLD_DAYS=$(or $(DAYS),1000) WORLD_SEED=$(or $(SEED),1) && $(CARGO) test --locked --release --workspace --test market -- --nocapture outside_world::the_banks_books
+	@export WORLD_DAYS=$(or $(DAYS),1000) WORLD_SEED=$(or $(SEED),1) && $(CARGO) test --locked --release --workspace --test market -- --nocapture outside_world::the_banks_
 
 soak: build ## Checks that an hour of writes on a noisy disk causes no election (MINUTES=60)
 	@export MINUTES=$(or $(MINUTES),60) && $(CARGO) test --locked --release --workspace --test operation -- --ignored --nocapture noisy_disk

@@ -34,6 +34,7 @@ const PROTOS: &[&str] = &[
     "registry/v1/green_finance_terms.proto",
     "registry/v1/inclusive.proto",
     "registry/v1/instrument.proto",
+    "registry/v1/loan.proto",
     "registry/v1/lock.proto",
     "registry/v1/offset.proto",
     "registry/v1/order.proto",

@@ -35,7 +35,9 @@ pub async fn today_with_time_left() -> (Date, i64) {
     }
 }
 
-pub(crate) fn date_after(now: LedgerTime, days: i64) -> Date {
+/// Returns the date in Beijing that is `days` after `now`.
+#[must_use]
+pub fn date_after(now: LedgerTime, days: i64) -> Date {
     let then = LedgerTime(now.0 + days * DAY_MS);
     calendar::beijing_date(then).unwrap_or_else(|| panic!("no date in {days} days"))
 }

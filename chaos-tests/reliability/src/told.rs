@@ -114,7 +114,8 @@ replies! {
         let status = known.status().as_str_name().trim_start_matches("PLEDGE_STATUS_");
         let value = it.value.clone().unwrap_or_default();
         let value = worth(fen(&value.value_yuan), &value.price_date);
-        format!("{status}, {} t, {value}, {}", known.quantity_tco2e, recognised(it.recognised))
+        let (tonnes, bank) = (known.quantity_tco2e, known.pledgee_bank);
+        format!("{status}, {tonnes} t to bank {bank}, {value}, {}", recognised(it.recognised))
     };
 }
 
@@ -246,8 +247,8 @@ pub(crate) fn of_pledge(view: &PledgeView) -> String {
     );
     let price_date = view.price_date.map(|date| date.to_string()).unwrap_or_default();
     let value = worth(view.value.0, &price_date);
-    let quantity = view.pledge.quantity.0;
-    format!("{}, {quantity} t, {value}, {}", state.name(), recognised(is_recognised))
+    let (quantity, bank) = (view.pledge.quantity.0, view.pledge.pledgee.0);
+    format!("{}, {quantity} t to bank {bank}, {value}, {}", state.name(), recognised(is_recognised))
 }
 
 /// As the reply to the command with this receipt.

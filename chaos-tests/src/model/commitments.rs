@@ -40,6 +40,9 @@ impl Model {
             Command::Pledge(PledgeCommand::Propose(offer)) => {
                 self.check_tonnes_stay(offer.pledgor, offer.instrument, offer.from, offer.quantity)
             }
+            Command::Pledge(step @ PledgeCommand::AcceptDraft { .. }) => {
+                self.drafted_offer(step).map_or(Ok(()), |offer| self.check_commitments(&offer))
+            }
             Command::Pledge(PledgeCommand::Add { pledge, from, quantity, .. }) => {
                 let Ok(contract) = self.contract(*pledge) else { return Ok(()) };
                 self.check_tonnes_stay(contract.pledgor, contract.instrument, *from, *quantity)

@@ -122,6 +122,7 @@ impl Model {
                     PledgeCommand::Activate { .. }
                         | PledgeCommand::ReleaseByCourt { .. }
                         | PledgeCommand::Enforce { .. }
+                        | PledgeCommand::ConfirmAmendment { .. }
                 )
                 | Command::Inclusive(InclusiveCommand::GrantQuota { .. })
                 | Command::Cluster(

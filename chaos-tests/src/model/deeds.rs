@@ -28,6 +28,7 @@ pub(super) enum DeedKind {
     Undertaking,
     TakeOver,
     Waiver,
+    Amendment,
 }
 
 /// What a command commits of an account.
@@ -123,6 +124,14 @@ impl Model {
             PledgeCommand::Substitute { pledge, offer, .. } => {
                 Deed::of_tonnes(DeedKind::Substitution, pledgor(pledge)?, offer.quantity)
             }
+            PledgeCommand::Amend { pledge, .. } => {
+                let tonnes = Quantity(fits(self.contract(*pledge).ok()?.tonnes));
+                Deed::of_tonnes(DeedKind::Amendment, pledgor(pledge)?, tonnes)
+            }
+            PledgeCommand::AcceptDraft { account, .. } => match self.drafted_offer(command) {
+                Some(offer) => self.deed(&offer)?,
+                None => Deed::of_tonnes(DeedKind::Amendment, *account, Quantity(0)),
+            },
             PledgeCommand::PayClaim { pledge, amount, .. } => {
                 Deed::of_money(DeedKind::ClaimPayment, pledgor(pledge)?, amount.0.into())
             }

@@ -15,10 +15,15 @@ use super::{Model, Outcome, Planted, Refused, refuse};
 impl Model {
     /// One trade takes its tonnes from the pledge; refused, it takes none.
     pub(super) fn sell_pledged(&mut self, id: PledgeId, date: Date, trade: &Trade) -> Outcome {
-        self.contract(id)?;
-        let contract = self.contract_in(id, &[PledgeState::Enforcing])?.clone();
+        let contract = self.contract(id)?.clone();
+        let is_agreed = contract.loan.sale.is_some_and(|(_, ends)| self.now < ends);
+        if !is_agreed {
+            self.contract_in(id, &[PledgeState::Enforcing])?;
+        }
         self.refuse_stay(&contract)?;
-        check_sale(&contract, trade)?;
+        let due = if is_agreed { contract.terms.principal.0.into() } else { contract.due() };
+        check_sale(&contract, due, trade)?;
+        self.check_agreed_sale(&contract, trade)?;
         let before = self.positions.clone();
         let sold = i128::from(trade.quantity.0);
         self.free_pledged(id, sold, Position::Trading);
@@ -31,7 +36,7 @@ impl Model {
                 return Err(refused);
             }
         };
-        let (brought, due) = (amount(trade), contract.due());
+        let brought = amount(trade);
         let share = if self.plants(Planted::PledgeeTakesAll) { brought } else { brought.min(due) };
         self.positions.post_cash(trade.seller, trade.seller_bank, -share);
         self.pay_creditor(&contract, share);
@@ -40,13 +45,25 @@ impl Model {
         if done {
             self.free_pledged(id, left, Position::Registered);
         }
-        self.note_collateral_sale(id, trade, share, if done { left } else { 0 });
-        let contract = self.change(id);
-        contract.brought.push(share);
-        contract.tonnes = if done { 0 } else { left };
+        let changed = self.change(id);
+        changed.tonnes = if done { 0 } else { left };
         if done {
-            contract.state = PledgeState::Disposed;
+            (changed.state, changed.cure_deadline) = (PledgeState::Disposed, None);
         }
+        if is_agreed {
+            changed.owe(fits(due - share));
+            changed.state = if share == due { PledgeState::Released } else { changed.state };
+            changed.loan.pending = None;
+            changed.loan.sale.take_if(|(sale, _)| {
+                sale.quantity.0 -= trade.quantity.0;
+                done || sale.quantity.0 == 0
+            });
+        } else {
+            changed.brought.push(share);
+        }
+        let removed = is_agreed.then_some(contract.agreed_tonnes - changed.agreed_tonnes);
+        self.note_collateral_sale(id, trade, share, if done { left } else { 0 }, removed);
+        self.watch(id);
         Ok(receipt)
     }
 
@@ -74,7 +91,7 @@ impl Model {
     }
 }
 
-fn check_sale(contract: &Contract, trade: &Trade) -> Result<(), Refused> {
+fn check_sale(contract: &Contract, due: i128, trade: &Trade) -> Result<(), Refused> {
     if trade.seller != contract.pledgor {
         return refuse(Reason::NotCounterparty, "trade.seller_account");
     }
@@ -85,8 +102,7 @@ fn check_sale(contract: &Contract, trade: &Trade) -> Result<(), Refused> {
         return refuse(Reason::WrongInstrument, "trade.instrument");
     }
     let tonnes = i128::from(trade.quantity.0);
-    let one_less_is_enough =
-        tonnes > 1 && (tonnes - 1) * i128::from(trade.price.0) >= contract.due();
+    let one_less_is_enough = tonnes > 1 && (tonnes - 1) * i128::from(trade.price.0) >= due;
     if tonnes > contract.tonnes || one_less_is_enough {
         return refuse(Reason::OverDisposal, "trade.quantity_tco2e");
     }

@@ -87,6 +87,9 @@ pub(super) fn compare_encumbered(model: &Model, ledger: &Ledger) -> Result<(), D
         same(name, &Some(&expected.pledge), &ledger.pledge(id).as_deref())?;
         same(name, &Some(expected), &ledger.pledge_view(id))?;
     }
+    let open = model.pledges.drafts.iter().filter(|(_, it)| it.expires_at > model.now);
+    let drafts: Vec<_> = open.map(|((account, bank), it)| (*account, *bank, it.clone())).collect();
+    same(|| "open drafts".to_owned(), &drafts, &ledger.open_drafts(None, None))?;
     let beyond = PledgeId(contracts.len() as u64 + 1);
     same(|| "a pledge too many".to_owned(), &None, &ledger.pledge(beyond))?;
     let all: Vec<Pledge> = contracts.iter().map(|contract| model.shown(contract)).collect();

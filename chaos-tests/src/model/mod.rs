@@ -13,6 +13,7 @@
 //! rejection; [`Workload`] makes commands; [`Run`] plays them to both.
 
 mod actors;
+mod amendments;
 mod auctions;
 mod automatic_day;
 mod calendar;

@@ -185,6 +185,8 @@ pub enum Planted {
     FutureEmissionsRecorded,
     /// A bank's clerk gives up collateral without a colleague. Only a workload with staff reveals it.
     BankClerkActsAlone,
+    /// A pledge is assigned to a bank that has not agreed. Only a workload with amendments reveals it.
+    AssigneeIsNotAsked,
     /// The reserve covers any price and any amount.
     CoverWithoutBounds,
     /// A covered purchase is not locked.

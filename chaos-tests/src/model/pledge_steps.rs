@@ -12,7 +12,7 @@ use super::registration::check_positive;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
 /// Where more, less or other tonnes can be pledged.
-const RUNNING: [PledgeState; 2] = [PledgeState::Active, PledgeState::MarginCall];
+pub(super) const RUNNING: [PledgeState; 2] = [PledgeState::Active, PledgeState::MarginCall];
 
 /// The states in which all collateral can be given back.
 const RELEASABLE: [PledgeState; 4] =
@@ -126,9 +126,11 @@ impl Model {
         self.free_pledged(id, tonnes, Position::Registered);
         let contract = self.change(id);
         contract.tonnes -= tonnes;
+        contract.loan.pending = None;
         contract.agreed_tonnes = contract.agreed_tonnes.min(contract.tonnes);
         if all {
             contract.state = PledgeState::Released;
+            contract.end_agreements();
             contract.cure_deadline = None;
         }
         self.watch(id);
@@ -148,6 +150,10 @@ impl Model {
         }
         self.refuse_stay(contract)?;
         self.check_may_give_collateral(contract.pledgor, "pledge_id")?;
+        let mut offer = offer.clone();
+        (offer.reference_price, offer.reference_date) =
+            self.reference_for(offer.instrument, (offer.reference_price, offer.reference_date));
+        let offer = &offer;
         self.check_other(contract, offer)
             .map_err(|(reason, field)| (reason, format!("offer.{field}")))?;
         let pledgor = contract.pledgor;
@@ -203,6 +209,10 @@ impl Model {
         let (tonnes, keeps) = (contract.tonnes, self.plants(Planted::OldLinesKept));
         self.free_pledged(id, tonnes, Position::Registered);
         let contract = self.change(id);
+        if other.instrument != contract.instrument {
+            contract.end_agreements();
+        }
+        contract.loan.pending.take_if(|_| i128::from(other.quantity.0) < tonnes);
         contract.instrument = other.instrument;
         contract.tonnes = other.quantity.0.into();
         contract.agreed_tonnes = contract.tonnes;
@@ -235,10 +245,7 @@ impl Model {
     ) -> Outcome {
         only(actor, &pledgee_of(self.contract(id)?))?;
         let contract = self.seen_before(id, version, &RUNNING)?;
-        check_positive(claim.0, "claim_yuan")?;
-        if i128::from(claim.0) > self.largest_claim(contract) {
-            return refuse(Reason::ClaimExceeded, "claim_yuan");
-        }
+        self.check_claim(contract, claim)?;
         let due_day_ends = beijing_midnight_ms(contract.terms.maturity) + DAY_MS;
         let matured = due_day_ends + contract.terms.cure_period_ms;
         let called = contract.cure_deadline.map(|deadline| deadline.0);
@@ -250,8 +257,21 @@ impl Model {
         if curable && !self.plants(Planted::DefaultBeforeCure) {
             return refuse(Reason::CurePeriodOpen, "pledge_id");
         }
+        self.put_in_default(id, claim)
+    }
+
+    pub(super) fn check_claim(&self, contract: &Contract, claim: Fen) -> Result<(), Refused> {
+        check_positive(claim.0, "claim_yuan")?;
+        if i128::from(claim.0) > self.largest_claim(contract) {
+            return refuse(Reason::ClaimExceeded, "claim_yuan");
+        }
+        Ok(())
+    }
+
+    pub(super) fn put_in_default(&mut self, id: PledgeId, claim: Fen) -> Outcome {
         self.give_up_other(id);
         let contract = self.change(id);
+        contract.end_agreements();
         contract.state = PledgeState::Defaulted;
         contract.cure_deadline = None;
         contract.claim = claim.0.into();

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountId, BankId, Date, DayState, Fen, FreePosition, InstrumentCode, LedgerTime, Pledge,
-    PledgeCommand, PledgeId, PledgeOffer, PledgeState, PledgeTerms, Price, Quantity, Reason,
-    Receipt, Substitution,
+    AccountId, BankId, Date, DayState, Fen, FreePosition, InstrumentCode, LedgerTime, Loan,
+    LoanParty, Pledge, PledgeCommand, PledgeDraft, PledgeId, PledgeOffer, PledgeState, PledgeTerms,
+    Price, Quantity, Reason, Receipt, Substitution,
 };
 
 use super::actors::{acts_for, institution};
@@ -25,6 +25,8 @@ pub(super) struct PledgeBook {
     pub(super) proceeds: Vec<(BankId, i128)>,
     /// Last day of instruments that have one.
     pub(super) usable_until: BTreeMap<InstrumentCode, Date>,
+    /// Each bank's latest draft for a firm.
+    pub(super) drafts: BTreeMap<(AccountId, BankId), PledgeDraft>,
 }
 
 /// One pledge.
@@ -49,6 +51,7 @@ pub(super) struct Contract {
     /// What each sale and payment has brought the pledgee.
     pub(super) brought: Vec<i128>,
     pub(super) other: Option<Substitution>,
+    pub(super) loan: Loan,
 }
 
 impl Contract {
@@ -158,6 +161,19 @@ impl Model {
                 self.pay_claim(actor, *pledge, *version, *amount)
             }
             PledgeCommand::TakeProceeds { bank, amount } => self.take_proceeds(*bank, *amount),
+            PledgeCommand::Amend { pledge, version, step } => {
+                self.amend(actor, *pledge, *version, step)
+            }
+            PledgeCommand::DeclineAmendment { pledge, version } => {
+                self.decline_amendment(actor, *pledge, *version)
+            }
+            PledgeCommand::ConfirmAmendment { pledge, version, document } => {
+                self.accept_amendment(LoanParty::Officers, *pledge, *version, Some(document))
+            }
+            PledgeCommand::Draft(offer) => self.draft(actor, offer),
+            PledgeCommand::AcceptDraft { account, bank, draft, from } => {
+                self.accept_draft(actor, (*account, *bank), *draft, *from)
+            }
         }
     }
 
@@ -287,10 +303,10 @@ impl Model {
         (reference, of): (Price, Date),
         (warning, disposal): (Price, Price),
     ) -> Result<(), Refused> {
-        if disposal.0 <= 0 || disposal > warning {
+        if disposal.0 < 0 || disposal > warning {
             return refuse(Reason::OutOfRange, "disposal_price_yuan");
         }
-        if warning > reference {
+        if warning.0 <= 0 || warning > reference {
             return refuse(Reason::OutOfRange, "warning_price_yuan");
         }
         if self.fresh_close(instrument) != Some((reference, of)) {
@@ -313,8 +329,42 @@ impl Model {
         }
     }
 
-    fn check_terms(&self, offer: &PledgeOffer) -> Result<(), Refused> {
-        let terms = &offer.terms;
+    /// The last close stands in for a price of 0, and for any settled close of the last ten days.
+    pub(super) fn reference_for(
+        &self,
+        code: InstrumentCode,
+        (price, date): (Price, Date),
+    ) -> (Price, Date) {
+        let line = self.days.get(&date).and_then(|day| day.board.as_ref()?.get(&code));
+        let is_recent = beijing_day(self.now) - day_number(date) <= 10;
+        if self.instruments.contains_key(&code)
+            && (price.0 == 0 || (is_recent && line.is_some_and(|it| it.close == price)))
+        {
+            let (close, closed_on) = self.last_close(code);
+            return (close, closed_on.unwrap_or(date));
+        }
+        (price, date)
+    }
+
+    pub(super) fn checked_terms(&self, offer: &PledgeOffer) -> Result<PledgeTerms, Refused> {
+        if !self.banks.contains_key(&offer.pledgee) {
+            return refuse(Reason::UnknownBank, "pledgee_bank");
+        }
+        if !self.instruments.contains_key(&offer.instrument) {
+            return refuse(Reason::WrongInstrument, "instrument");
+        }
+        check_positive(offer.quantity.0, "quantity_tco2e")?;
+        let mut terms = offer.terms.clone();
+        (terms.reference_price, terms.reference_date) =
+            self.reference_for(offer.instrument, (terms.reference_price, terms.reference_date));
+        self.check_terms(offer, &terms)
+            .map_err(|(reason, field)| (reason, format!("terms.{field}")))?;
+        self.check_offered_ceiling(offer)?;
+        check_time(offer.time_to_live_ms, MONTH_MS, "time_to_live_ms")?;
+        Ok(terms)
+    }
+
+    fn check_terms(&self, offer: &PledgeOffer, terms: &PledgeTerms) -> Result<(), Refused> {
         check_text(&terms.contract, 200, "contract")?;
         check_positive(terms.principal.0, "principal_yuan")?;
         if day_number(terms.maturity) <= beijing_day(self.now) {
@@ -334,21 +384,12 @@ impl Model {
         Ok(())
     }
 
-    fn propose_pledge(&mut self, actor: &str, offer: &PledgeOffer) -> Outcome {
+    pub(super) fn propose_pledge(&mut self, actor: &str, offer: &PledgeOffer) -> Outcome {
         let PledgeOffer { pledgor, pledgee, instrument, quantity, from, .. } = *offer;
         self.check_open(pledgor, "pledgor_account")?;
         only_pledgor(actor, pledgor)?;
         self.check_may_give_collateral(pledgor, "pledgor_account")?;
-        if !self.banks.contains_key(&pledgee) {
-            return refuse(Reason::UnknownBank, "pledgee_bank");
-        }
-        if !self.instruments.contains_key(&instrument) {
-            return refuse(Reason::WrongInstrument, "instrument");
-        }
-        check_positive(quantity.0, "quantity_tco2e")?;
-        self.check_terms(offer).map_err(|(reason, field)| (reason, format!("terms.{field}")))?;
-        self.check_offered_ceiling(offer)?;
-        check_time(offer.time_to_live_ms, MONTH_MS, "time_to_live_ms")?;
+        let terms = self.checked_terms(offer)?;
         self.check_free(pledgor, instrument, from, quantity, "quantity_tco2e")?;
         let id = PledgeId(self.pledges.contracts.len() as u64 + 1);
         let tonnes = i128::from(quantity.0);
@@ -362,7 +403,8 @@ impl Model {
             tonnes,
             agreed_tonnes: tonnes,
             from,
-            terms: offer.terms.clone(),
+            terms,
+            loan: Loan { is_monitored: true, ..Loan::default() },
             state: PledgeState::Proposed,
             version: 1,
             expires_at: LedgerTime(self.now.0 + offer.time_to_live_ms),
@@ -519,6 +561,7 @@ impl Model {
             claim: Fen(fits(contract.claim)),
             proceeds: Fen(fits(contract.brought.iter().sum())),
             substitution: contract.other,
+            loan: contract.loan.clone(),
         }
     }
 }

@@ -55,6 +55,8 @@ impl Model {
                 | PledgeCommand::Release { .. }
                 | PledgeCommand::AcceptSubstitution { .. }
                 | PledgeCommand::Default { .. }
+                | PledgeCommand::Amend { .. }
+                | PledgeCommand::Draft(_)
                 | PledgeCommand::CorrectClaim { .. },
             ) => true,
             _ => false,

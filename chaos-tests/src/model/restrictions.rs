@@ -78,6 +78,10 @@ impl Model {
         self.check_recall_stays(account, None, field)
     }
 
+    pub(super) fn check_may_trade(&self, account: AccountId, field: &str) -> Result<(), Refused> {
+        self.check_allowed(account, Act::Trade, field)
+    }
+
     /// Rejects the opening of a repo whose seller may not promise the interest.
     pub(super) fn check_may_pay_interest(&self, terms: &RepoTerms) -> Result<(), Refused> {
         if terms.return_price > terms.opening_price {
@@ -112,7 +116,7 @@ impl Model {
             return Ok(());
         }
         let act = match deed.kind {
-            DeedKind::Surrender => return Ok(()),
+            DeedKind::Surrender | DeedKind::Amendment => return Ok(()),
             DeedKind::Cancellation
             | DeedKind::Help
             | DeedKind::Pledge

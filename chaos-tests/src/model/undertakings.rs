@@ -187,7 +187,10 @@ impl Model {
         if self.plants(Planted::UndertakingPassesGate) {
             return self.carry_out(&firm, &command);
         }
-        self.order(&firm, account, &command)
+        let receipt = self.order(&firm, account, &command)?;
+        self.pledges.contracts.last_mut().expect("the offer was just made").loan.is_monitored =
+            false;
+        Ok(receipt)
     }
 
     pub(super) fn learn_undertaking(&mut self, ledger: &Ledger) {

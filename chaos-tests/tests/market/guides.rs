@@ -16,6 +16,11 @@ async fn the_bank_guide_runs_as_written() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
+async fn the_page_on_a_loan_runs_as_written() -> anyhow::Result<()> {
+    tutorial::run("guide-loan", DEMO, include_str!("../../../docs/verify-a-pledge.md")).await
+}
+
+#[tokio::test]
 async fn the_exchange_guide_runs_as_written() -> anyhow::Result<()> {
     tutorial::run("guide-exchange", DEMO, include_str!("../../../docs/guides/exchange.md")).await
 }

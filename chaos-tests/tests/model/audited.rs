@@ -58,6 +58,7 @@ fn needs_checker(command: &Command) -> bool {
             PledgeCommand::Activate { .. }
                 | PledgeCommand::ReleaseByCourt { .. }
                 | PledgeCommand::Enforce { .. }
+                | PledgeCommand::ConfirmAmendment { .. }
         ),
         Command::Compliance(_) => command.needs_checker(),
         Command::Inclusive(command) => matches!(command, InclusiveCommand::GrantQuota { .. }),

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may stop at a surprise")]
 
 mod allowance_reversals;
+mod amendments;
 mod audited;
 mod audited_emissions;
 mod carried_entitlements;

@@ -97,8 +97,52 @@ fn of_pledge(command: &PledgeCommand) -> Option<(Operation, Vec<u8>)> {
             };
             (operation, it.encode_to_vec())
         }
+        PledgeCommand::Amend { pledge, version, ref step } => {
+            let it = proto::AmendPledgeRequest {
+                pledge_id: pledge.0,
+                version,
+                step: Some(step_on_the_wire(step)),
+                ..Default::default()
+            };
+            (Operation::AmendPledge, it.encode_to_vec())
+        }
+        PledgeCommand::Draft(ref offer) => {
+            let principal_yuan = format_yuan(offer.terms.principal);
+            let it = proto::ProposePledgeRequest {
+                pledgor_account: offer.pledgor.0.into(),
+                quantity_tco2e: offer.quantity.0,
+                terms: Some(proto::PledgeTerms { principal_yuan, ..Default::default() }),
+                ..Default::default()
+            };
+            (Operation::DraftPledge, it.encode_to_vec())
+        }
         _ => return None,
     })
+}
+
+fn step_on_the_wire(step: &registry_ledger::AmendmentStep) -> proto::amend_pledge_request::Step {
+    use proto::amend_pledge_request::Step;
+    use registry_ledger::{AmendmentStep, Fen};
+    let yuan = |fen: Option<i64>| fen.map(|it| format_yuan(Fen(it))).unwrap_or_default();
+    match step {
+        AmendmentStep::Accept => Step::Acceptance(true),
+        AmendmentStep::Repay { amount, document } => Step::Repayment(proto::Repayment {
+            amount_yuan: format_yuan(*amount),
+            document: document.clone(),
+        }),
+        AmendmentStep::Propose(of) => Step::Amendment(proto::Amendment {
+            principal_yuan: yuan(of.principal.map(|it| it.0)),
+            max_secured_yuan: yuan(of.ceiling.map(|it| it.0)),
+            maturity_date: of.maturity.map(|it| it.to_string()).unwrap_or_default(),
+            warning_price_yuan: yuan(of.warning_price.map(|it| it.0)),
+            disposal_price_yuan: yuan(of.disposal_price.map(|it| it.0)),
+            assignee_bank: of.assignee.map_or(0, |it| it.0.into()),
+            sale_tco2e: of.sale.map_or(0, |it| it.quantity.0),
+            sale_lowest_price_yuan: yuan(of.sale.map(|it| it.lowest_price.0)),
+            claim_yuan: yuan(of.early_default.map(|it| it.0.0)),
+            ..Default::default()
+        }),
+    }
 }
 
 /// The entry with its actor's signature, under its own request id if it has one.

@@ -36,6 +36,7 @@ topic! { bank_import:
     an_import_reads_no_earlier_payment
     an_instruction_booked_as_a_deposit_is_noticed
     an_undated_booking_explains_only_one_credit
+    no_advice_turns_an_instruction_into_a_deposit
     only_the_bank_books_a_statement
     payments_are_booked_exactly_once
     the_closing_balance_reveals_booked_money
@@ -147,6 +148,7 @@ topic! { green_finance:
 topic! { inbox:
     a_bank_sees_that_it_is_short
     a_day_is_settled_by_the_suggested_commands
+    a_lender_sees_a_coming_shortfall_and_amendments
     a_lock_waits_for_the_clearing_house
     a_pledge_waits_for_the_party_whose_turn_it_is
     a_proposal_waits_for_its_checkers
@@ -199,6 +201,8 @@ topic! { pledge_search:
 topic! { pledges:
     a_bank_sees_its_portfolio_after_a_price_fall
     a_clerk_needs_a_colleague
+    a_loan_ends_by_an_agreed_sale_or_an_early_default
+    a_loan_is_repaid_extended_and_assigned
     a_pledge_is_found_by_its_filing_reference
     a_pledge_is_recognised_from_offer_to_release
     a_province_gives_no_collateral
@@ -208,6 +212,7 @@ topic! { pledges:
     a_wrong_sale_of_collateral_changes_nothing
     a_wrong_step_of_a_party_changes_nothing
     an_enforcement_ends_by_payment_or_by_release
+    an_offer_outlives_a_close_that_still_covers_it
     more_collateral_cures_a_margin_call
     the_margin_call_follows_the_debt
     two_staff_members_decide_for_a_bank

@@ -56,6 +56,14 @@ pub(crate) struct Freezes {
 
 kept!(Freezes: standing, imposed, held);
 
+impl Freezes {
+    /// Keeps the freezes of a pledge that has passed to another bank.
+    pub(crate) fn follow_assignment(&mut self, assigned: PledgeParties) {
+        let stayed = self.standing.values_mut().flat_map(|freeze| &mut freeze.stayed);
+        stayed.filter(|it| it.pledge == assigned.pledge).for_each(|it| *it = assigned);
+    }
+}
+
 impl Auditor {
     /// Checks an event about a freeze, and returns the events that must follow it.
     pub(crate) fn take_freeze(

@@ -55,8 +55,9 @@ pub use journal::checkpoint::Checkpoint;
 pub use journal::code::{
     AllocationKind, AuctionSide, Authority, CashPart, CashPot, ClusterChange, ComplianceStep, Date,
     EmissionsFlag, FreePart, GoodsPot, HolderKind, InstallationClass, InstructionKind, Instrument,
-    OffsetRefusal, ParameterName, PledgeState, PositionPart, RepoState, RestrictionScope, Sector,
-    Shortage, SigningRole, TradeStatus, TradeWay, TransferCause, VoucherState,
+    LoanParty, OffsetRefusal, ParameterName, PledgeState, PositionPart, RepoState,
+    RestrictionScope, Sector, Shortage, SigningRole, TradeStatus, TradeWay, TransferCause,
+    VoucherState,
 };
 pub use journal::compliance_file::{FileHeader, FirmRow};
 pub use journal::emissions::{
@@ -68,9 +69,9 @@ pub use journal::export::{ExportReport, export};
 pub use journal::export_file::{FileReport, Statement, audit_file, audit_file_with_books};
 pub use journal::posting::Posting;
 pub use journal::terms::{
-    AuctionNotice, CarryOverLimit, ComingSurrender, DailyLimits, EarlierTotals, EncumbranceReport,
-    FreezeTarget, InstrumentEncumbrances, LockParties, Movement, OffsetItem, OtherTonnes,
-    PledgeParties, PledgeTerms, StatementFigures, UndertakingTerms,
+    Amendment, AuctionNotice, CarryOverLimit, ComingSurrender, DailyLimits, EarlierTotals,
+    EncumbranceReport, FreezeTarget, InstrumentEncumbrances, LockParties, Movement, OffsetItem,
+    OtherTonnes, PledgeDraft, PledgeParties, PledgeTerms, StatementFigures, UndertakingTerms,
 };
 pub use journal::trade::{TradeLine, TradeRange};
 pub use journal::tree::{Tree, leaf_hash};

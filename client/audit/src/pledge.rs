@@ -1,5 +1,6 @@
 //! The auditor's records of pledges, and the checks that all events about pledges share.
 
+mod amendments;
 mod collateral;
 mod disclosure;
 pub(crate) mod events;
@@ -14,6 +15,7 @@ use std::collections::BTreeMap;
 
 use registry_wording::text;
 
+use self::amendments::Amendments;
 use self::insurers::Insurer;
 pub(crate) use self::insurers::Waiver;
 pub(crate) use self::sales::Sale;
@@ -24,13 +26,15 @@ use super::finding::{CheckResult, Violation, same};
 use super::journal::code::{Date, FreePart, Instrument, PositionPart};
 use super::journal::event::{Event, EventKind};
 use super::journal::posting::Posting;
-use super::journal::terms::{OtherTonnes, PledgeParties, PledgeTerms};
+use super::journal::terms::{OtherTonnes, PledgeDraft, PledgeParties, PledgeTerms};
 use super::journal::trade::TradeLine;
 use super::state::stored_books::{kept, kept_variants};
 use crate::finding::label;
 use crate::numbering::Numbered;
 
 const DAY_MS: i64 = 86_400_000;
+/// The states of a pledge that is in force, and not in default.
+const RUNNING: [Stage; 2] = [Stage::Active, Stage::MarginCall];
 
 /// The state of a pledge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,12 +80,13 @@ pub(crate) struct Pledge {
     pub(crate) claim_fen: i64,
     pub(crate) proceeds_fen: i64,
     pub(crate) other: Option<OtherTonnes>,
+    pub(crate) amendments: Amendments,
 }
 
 kept!(
     Pledge: parties, instrument, tonnes, agreed_tonnes, from, terms, stage, version, expires_at_ms,
     filing_reference, activated_log_index, cure_deadline_ms, stays, claim_fen, proceeds_fen, other,
-    activated_at_ms
+    activated_at_ms, amendments
 );
 
 /// All pledges.
@@ -104,11 +109,19 @@ pub(crate) struct Pledges {
     search_consents: BTreeMap<(u64, u64), Option<Date>>,
     /// The trade and the quantity of the sale whose proceeds this log entry is about to pay.
     unpaid_sale: Option<((Date, u64), i64)>,
+    /// Each bank's latest draft for a firm, by account and bank.
+    drafts: BTreeMap<(u64, u64), PledgeDraft>,
+    /// The maximum secured amount of the draft that this log entry has just accepted.
+    pub(crate) drafted_ceiling_fen: Option<i64>,
+    /// The contract quantity that each agreed sale removed, by day and trade number.
+    agreed_sales: BTreeMap<(Date, u64), i64>,
+    /// The trade of the sale or of the reversal that this log entry is booking.
+    current_sale: Option<(Date, u64)>,
 }
 
 kept!(
-    Pledges: all, by_pledgor, held, usable_until, undertakings, insurers, sales, search_consents;
-    without unpaid_sale
+    Pledges: all, by_pledgor, held, usable_until, undertakings, insurers, sales, search_consents,
+    drafts, agreed_sales; without unpaid_sale, drafted_ceiling_fen, current_sale
 );
 
 impl Pledge {
@@ -124,8 +137,13 @@ impl Pledge {
         )
     }
 
-    fn due_fen(&self) -> i64 {
-        self.claim_fen - self.proceeds_fen
+    /// Returns the unpaid claim or, without a default, the outstanding principal.
+    pub(crate) fn due_fen(&self) -> i64 {
+        if self.claim_fen > 0 {
+            self.claim_fen - self.proceeds_fen
+        } else {
+            self.terms.principal_fen
+        }
     }
 
     /// Returns whether the collateral's value at `close_fen` is below the warning line. That line
@@ -243,6 +261,9 @@ impl Pledges {
         )?;
         same("instrument of the enforcement sale", pledge.instrument, trade.instrument)?;
         same("quantity of the enforcement sale", tonnes, trade.tonnes)?;
+        let is_agreed_price =
+            pledge.amendments.sale.is_none_or(|(_, fen, _)| trade.price_fen >= fen);
+        holds("whether the sale keeps to the parties' agreement", is_agreed_price)?;
         let due = pledge.due_fen();
         let one_less = i128::from(trade.tonnes - 1) * i128::from(trade.price_fen);
         let needed = trade.tonnes == 1 || one_less < i128::from(due);

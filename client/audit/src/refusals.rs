@@ -65,7 +65,8 @@ impl Auditor {
                 // An overdue loan is rejected by a separate check.
                 self.check_usable_on(pledge.instrument, pledge.terms.maturity)
             }
-            EventKind::PledgeDefaulted { parties, .. } => {
+            // An early default, which officers confirm, does not rest on a close.
+            EventKind::PledgeDefaulted { parties, .. } if event.actor.starts_with("bank/") => {
                 let pledge = self.pledges.get(parties.pledge)?;
                 let stands = self.day_of_last_close(pledge.instrument).is_none_or(Day::stands);
                 let has_matured = event.ledger_time_ms >= pledge.matured_ms();

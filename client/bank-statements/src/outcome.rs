@@ -98,7 +98,7 @@ impl Booked {
                  reference {reference}."
             ),
             (Some(amount), None) => sentence!(
-                "Event {event} booked {amount} yuan for no account and {date}, under the reference \
+                "Event {event} recorded {amount} yuan for no account and {date}, under the reference \
                  {reference}."
             ),
             (None, _) => sentence!("Event {event} used the reference {reference} on {date}."),
@@ -194,7 +194,7 @@ impl ReviewReason {
                 let booked = booked.describe();
                 let explanation = sentence!(
                     "This reference is booked with another amount, account or date. {booked} If that \
-                     booking is wrong, ask the officers to reverse it with `cash reverse`. Only if \
+                     is a wrong deposit, ask the officers to reverse it with `cash reverse`. Only if \
                      the bank confirms a second payment, book this entry with --bank-reference \
                      {free_reference} and --bank-date."
                 );
@@ -221,8 +221,8 @@ impl ReviewReason {
                     "This credit may be booked by hand. {booked} No statement has listed that \
                      booking yet, so compare the payers. If it is another payment, book this credit \
                      with its --bank-reference and --bank-date. If it is this credit, import again \
-                     with --match {reference}={event}, or have officers reverse it if its account is \
-                     wrong."
+                     with --match {reference}={event}, or have officers reverse it if its account or \
+                     date is wrong."
                 );
                 ("POSSIBLY_BOOKED", explanation)
             }

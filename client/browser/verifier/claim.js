@@ -46,6 +46,16 @@ function pledge(from, readRest = () => ({})) {
   return { wording: recognised ? 'pledge' : 'pledge_not_in_force', facts };
 }
 
+/** @param {Reader} from */
+const registration = (from) => ({ activated_at_ms: from.signed(), issuing_body: from.string() });
+
+/** @param {Reader} from @returns {Claim} */
+function amendedPledge(from) {
+  const claim = pledge(from, () => ({ ...registration(from), amendment_count: from.short(32n), amended_at_ms: from.signed() }));
+  const former = from.list(() => ({ pledgee_name: from.string(), assigned_at_ms: from.signed() }));
+  return former.length > 0 ? { ...claim, lists: { former_pledgees: former } } : claim;
+}
+
 /** @param {Reader} from @returns {Claim} */
 function compliance(from) {
   const facts = { ...holder(from), year: from.short(), verified_tco2e: from.signed() };
@@ -92,7 +102,7 @@ const KINDS = {
   150: policySet, 151: (from) => pledge(from), 153: compliance, 154: cancellation, 155: surrender, 156: statement,
   216: (from) => intensity(holder(from), from), 218: (from) => measure(holder(from), from),
   239: (from, actor) => encumbrances(holder(from), from, actor),
-  247: (from) => pledge(from, () => ({ activated_at_ms: from.signed(), issuing_body: from.string() })),
+  247: (from) => pledge(from, () => registration(from)), 169: amendedPledge,
 };
 
 /** Reads past one posting, which a certificate does not show. @param {Reader} from */

@@ -359,7 +359,9 @@ pub(crate) fn for_reason(
         | "RELEASE_EXCEEDS_PLEDGED"
         | "SUBSTITUTION_OPEN"
         | "NO_SUBSTITUTION"
+        | "NO_AMENDMENT"
         | "OVER_DISPOSAL" => "check the pledge's status and version: `pledge verify`",
+        "UNKNOWN_DRAFT" => "list the open drafts with `pledge list`",
         "PRICE_STALE" => asked.either(
             DAYS,
             "check the latest settled closing price: `instrument list`",

@@ -13,7 +13,7 @@ use crate::{Site, advice};
 
 /// The JSON keys whose values the console translates, because they are sentences from registryctl
 /// or a node. Values under other keys may be user input, and are not translated.
-const SENTENCES: [&str; 13] = [
+const SENTENCES: [&str; 15] = [
     "verdict",
     "told",
     "alarm",
@@ -23,6 +23,8 @@ const SENTENCES: [&str; 13] = [
     "hint",
     "purpose",
     "what",
+    "details",
+    "loan_notes",
     "failures",
     "meaning",
     "scope_note",

@@ -33,6 +33,10 @@ pub enum Operation {
     ReleasePartOfPledge = 64,
     /// A bank corrects the claim of a pledge in default.
     CorrectClaim = 65,
+    /// A firm or a bank proposes or accepts an amendment of a pledge.
+    AmendPledge = 66,
+    /// A bank drafts a pledge contract.
+    DraftPledge = 68,
     /// A firm declares its monthly emissions. This request must always be signed.
     DeclareEmissions = 160,
 }
@@ -52,6 +56,8 @@ impl Operation {
             Self::ReleaseWholePledge,
             Self::ReleasePartOfPledge,
             Self::CorrectClaim,
+            Self::AmendPledge,
+            Self::DraftPledge,
             Self::DeclareEmissions,
         ];
         all.into_iter().find(|operation| *operation as u32 == number)

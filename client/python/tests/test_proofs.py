@@ -94,7 +94,7 @@ def test_a_genuine_certificate_states_the_recorded_facts(name: str) -> None:
         facts["issuing_body"] = issuer
     if isinstance(proof.claim, PledgeClaim):
         facts["recognised"] = proof.claim.recognised
-        facts = {key: value for key, value in facts.items() if value is not None}
+        facts = {key: value for key, value in facts.items() if value not in (None, ())}
     if isinstance(proof.claim, EncumbrancesClaim):
         # `verify` lists the other quantities in a table of their own, unless they are 0.
         bought = [line.pop("bought_today_tco2e") for line in facts["instruments"]]

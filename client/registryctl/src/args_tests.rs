@@ -154,6 +154,16 @@ const LINES: &[&str] = &[
     "pledge correct-claim --pledge 1 --version 5 --claim 20000 --evidence loan.pdf",
     "pledge substitute --pledge 1 --version 3 --instrument CEA-2021 --quantity 9 --from trading \
      --reference-price 43.06 --reference-date 2021-12-16 --warning-price 40 --disposal-price 35",
+    "pledge draft --account 1 --instrument CEA-2021 --quantity 9 --contract C --principal 1 --maturity 2022-12-15 \
+     --loan-to-value-bp 5000 --warning-price 40 --cure-period 3d",
+    "pledge accept-draft --bank 102 --draft 8",
+    "pledge repay --pledge 1 --version 3 --amount 5 --document D",
+    "pledge amend --pledge 1 --version 3 --assign-to 105 --document D",
+    "pledge propose-sale --pledge 1 --version 3 --quantity 5 --lowest-price 40 --document D",
+    "pledge accept-amendment --pledge 1 --version 4",
+    "pledge decline-amendment --pledge 1 --version 4",
+    "pledge confirm-amendment --pledge 1 --version 4 --document D",
+    "pledge early-default --pledge 1 --version 3 --claim 100 --cause C --evidence e.pdf",
     "pledge accept-substitution --pledge 1 --version 4",
     "pledge decline-substitution --pledge 1 --version 4",
     "pledge take-back-substitution --pledge 1 --version 4",

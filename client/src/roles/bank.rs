@@ -1,11 +1,12 @@
 //! The client of a settlement bank: its queries, and the operations that only a bank may perform.
 
 use registry_proto::registry::{
-    ApproveReply, ApproveRequest, Bank, ConfirmInstructionReply, ConfirmInstructionRequest,
-    ConfirmWithdrawalRequest, Consistency, ControlReply, DailyPrice, DeclareDefaultRequest,
-    DeclineRequest, DepositReply, DepositRequest, DepositToSuspenseRequest, FundReserveRequest,
-    GetDailyPriceRequest, ListBanksRequest, MatchPaymentReply, MatchPaymentRequest, PledgeReply,
-    PledgeRequest, PotsReply, ProposeReply, ProposeRequest, RedeemVoucherRequest,
+    AmendPledgeRequest, ApproveReply, ApproveRequest, Bank, ConfirmInstructionReply,
+    ConfirmInstructionRequest, ConfirmWithdrawalRequest, Consistency, ControlReply, DailyPrice,
+    DeclareDefaultRequest, DeclineRequest, DepositReply, DepositRequest, DepositToSuspenseRequest,
+    DraftPledgeReply, FundReserveRequest, GetDailyPriceRequest, ListBanksRequest,
+    MatchPaymentReply, MatchPaymentRequest, PledgeReply, PledgeRequest, PotsReply,
+    ProposePledgeRequest, ProposeReply, ProposeRequest, RedeemVoucherRequest,
     RejectWithdrawalRequest, ReleasePledgeRequest, ReportBalanceReply, ReportBalanceRequest,
     TakeProceedsReply, TakeProceedsRequest, VoucherReply, WithdrawRequest, WithdrawalReply,
 };
@@ -74,6 +75,12 @@ impl BankClient {
         release_part_of_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePartOfPledge;
         /// Corrects the claim of a pledge in default.
         correct_claim(DeclareDefaultRequest) -> PledgeReply, signed as CorrectClaim;
+        /// Proposes or accepts an amendment of a pledge.
+        amend_pledge(AmendPledgeRequest) -> PledgeReply, signed as AmendPledge;
+        /// Ends the pending amendment of a pledge, or else its agreed sale.
+        decline_amendment(PledgeRequest) -> PledgeReply;
+        /// Drafts a contract, which the firm can accept.
+        draft_pledge(ProposePledgeRequest) -> DraftPledgeReply, signed as DraftPledge;
         /// Collects the proceeds from sales of pledged allowances.
         take_proceeds(TakeProceedsRequest) -> TakeProceedsReply;
     }

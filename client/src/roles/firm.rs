@@ -1,13 +1,13 @@
 //! The client of an account holder: its allowances, its money and its pledges.
 
 use registry_proto::registry::{
-    AddToPledgeRequest, ApplyCarryOverRequest, ApproveReply, ApproveRequest,
-    CarryOverApplicationReply, ControlReply, DeclineCarryOverRequest, DeclineRequest, LockReply,
-    MoveHoldingReply, MoveHoldingRequest, OfferLockRequest, OfferSubstitutionRequest,
-    OffsetInstructionReply, PayClaimRequest, PledgeReply, PledgeRequest, ProposePledgeRequest,
-    ProposeReply, ProposeRequest, ReleaseOffsetRequest, RepayReserveReply, RepayReserveRequest,
-    RequestWithdrawalRequest, ReturnTonnesReply, ReturnTonnesRequest, SetConsentReply,
-    SetConsentRequest, WithdrawLockRequest, WithdrawRequest, WithdrawalReply,
+    AcceptDraftRequest, AddToPledgeRequest, AmendPledgeRequest, ApplyCarryOverRequest,
+    ApproveReply, ApproveRequest, CarryOverApplicationReply, ControlReply, DeclineCarryOverRequest,
+    DeclineRequest, LockReply, MoveHoldingReply, MoveHoldingRequest, OfferLockRequest,
+    OfferSubstitutionRequest, OffsetInstructionReply, PayClaimRequest, PledgeReply, PledgeRequest,
+    ProposePledgeRequest, ProposeReply, ProposeRequest, ReleaseOffsetRequest, RepayReserveReply,
+    RepayReserveRequest, RequestWithdrawalRequest, ReturnTonnesReply, ReturnTonnesRequest,
+    SetConsentReply, SetConsentRequest, WithdrawLockRequest, WithdrawRequest, WithdrawalReply,
 };
 
 use crate::roles::reads::ReadClient;
@@ -61,6 +61,12 @@ impl FirmClient {
         /// Pays towards the bank's claim after a default. Paying it in full releases the
         /// allowances.
         pay_claim(PayClaimRequest) -> PledgeReply;
+        /// Proposes or accepts an amendment of a pledge.
+        amend_pledge(AmendPledgeRequest) -> PledgeReply, signed as AmendPledge;
+        /// Ends the pending amendment of a pledge, or else its agreed sale.
+        decline_amendment(PledgeRequest) -> PledgeReply;
+        /// Accepts a bank's draft. The allowances are locked immediately.
+        accept_draft(AcceptDraftRequest) -> PledgeReply;
     }
 }
 

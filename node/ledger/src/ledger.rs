@@ -186,7 +186,8 @@ impl Ledger {
     }
 
     /// Returns ledger time. This is a shorter name for `ledger_time`, for use inside the crate.
-    pub(crate) fn now(&self) -> LedgerTime {
+    #[must_use]
+    pub fn now(&self) -> LedgerTime {
         *self.now
     }
 

@@ -165,10 +165,11 @@ pub use parameters::{
     YearDays,
 };
 pub use pledge::{
-    CURE_PERIOD_LIMIT_MS, DisclosureCommand, Insurance, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand,
-    PledgeCover, PledgeFilter, PledgeOffer, PledgePage, PledgeProductCommand, PledgeRef,
-    PledgeState, PledgeTerms, PledgeView, SearchConsent, Substitution, SubstitutionOffer,
-    UNDERTAKINGS_LIMIT, UndertakingTerms, VerificationCode,
+    AgreedSale, Amendment, AmendmentStep, BorrowerRisks, CURE_PERIOD_LIMIT_MS, DisclosureCommand,
+    Insurance, Loan, LoanParty, OFFER_LIFE_LIMIT_MS, PendingAmendment, Pledge, PledgeCommand,
+    PledgeCover, PledgeDraft, PledgeFilter, PledgeOffer, PledgePage, PledgeProductCommand,
+    PledgeRef, PledgeState, PledgeTerms, PledgeView, SearchConsent, Substitution,
+    SubstitutionOffer, UNDERTAKINGS_LIMIT, UncoveredSurrender, UndertakingTerms, VerificationCode,
 };
 pub use pre_trade::{
     Asset, FeedPosition, FeedUpdate, InstrumentLimits, ORDERS_PER_ACCOUNT_LIMIT, OrderReservation,

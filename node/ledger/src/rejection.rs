@@ -512,6 +512,10 @@ reasons! {
     NotColleague = 330, "NOT_COLLEAGUE";
     /// The withdrawal would leave too little for the account's unpaid trading fees.
     FeesOwed = 331, "FEES_OWED";
+    /// The pledge has no pending amendment.
+    NoAmendment = 332, "NO_AMENDMENT";
+    /// The bank has no open draft with this number for the firm.
+    UnknownDraft = 333, "UNKNOWN_DRAFT";
 }
 
 pub(crate) mod messages {

@@ -29,6 +29,8 @@ pub(super) fn read(
             request.encode_to_vec()
         }
         Wire::DeclareDefault(request) | Wire::CorrectClaim(request) => request.encode_to_vec(),
+        Wire::AmendPledge(request) => request.encode_to_vec(),
+        Wire::DraftPledge(request) => request.encode_to_vec(),
         Wire::DeclareEmissions(request) => request.encode_to_vec(),
         _ => {
             return Err(malformed(messages::signature_not_accepted()));

@@ -12,7 +12,7 @@ use super::rows::{caller_of, controlled, decoded, operations, party, rpc};
 use super::{control, request as asked};
 use crate::decode::compliance::{self, carry_over, files, offset};
 use crate::decode::holder::{self, account};
-use crate::decode::pledge::{self, bank_order, products, search};
+use crate::decode::pledge::{self, amendment, bank_order, products, search};
 use crate::decode::settlement::{self, trading};
 use crate::decode::{
     cash, cluster, controls, emissions, freeze, inclusive, instrument, lock, parameters, pre_trade,
@@ -106,6 +106,11 @@ operations! {
         63 ReleaseWholePledge: pledge::release_whole, by &[BANK];
         64 ReleasePartOfPledge: pledge::release_part, by &[BANK];
         65 CorrectClaim: pledge::correct_claim, by &[BANK];
+        66 AmendPledge: amendment::amend, by &[BANK, FIRM];
+        67 DeclineAmendment: amendment::decline, by &[REGISTRY, BANK, FIRM];
+        68 DraftPledge: amendment::draft, by &[BANK_OWN], of bank |asked| asked.pledgee_bank;
+        69 AcceptDraft: amendment::accept_draft, by &[FIRM_OWN],
+            of account |asked| asked.account_id;
     }
     // Operators may handle only proposals about the cluster. Provinces, firms and the exchange may
     // handle a proposal only if its row in `controlled!` names them.
@@ -328,4 +333,5 @@ controlled! {
     88 PersonReinstatement: roster::reinstatement;
     89 ApplicationApproval: roster::application;
     90 TradeCorrection: controls::trade_correction;
+    91 AmendmentConfirmation: amendment::confirmation;
 }

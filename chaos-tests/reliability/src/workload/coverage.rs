@@ -30,6 +30,8 @@ pub(crate) const REQUIRED_COMMANDS: &[&str] = &[
     "accept",
     "decline",
     "recognise",
+    "amend",
+    "assign",
     "keep a pledge",
     "let a pledge go",
     "release",

@@ -4,10 +4,12 @@ use anyhow::Context as _;
 use registry_chaos_tests::market::{INSTRUMENT, bank_of};
 use registry_chaos_tests::pledging::{Close, activation, offer};
 use registry_client::amount::parse_fen;
+use registry_client::proto::amend_pledge_request::Step;
+use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
-    Consistency, ListInstrumentsRequest, PledgeReply, PledgeRequest, PledgeStatus,
-    ProposePledgeRequest, VerifyPledgeRequest,
+    AmendPledgeRequest, Amendment, AmendmentConfirmation, Consistency, ListInstrumentsRequest,
+    Pledge, PledgeReply, PledgeRequest, PledgeStatus, ProposePledgeRequest, VerifyPledgeRequest,
 };
 use registry_client::{BankClient, FirmClient, ReadClient};
 use tokio::time::sleep;
@@ -122,14 +124,62 @@ impl Race {
         };
         let step = won.pledge.context("a pledge")?;
         if recognises && self.recognise(id, place, step.pledge_id, step.version).await.is_some() {
+            if step.pledge_id % 2 == 1 {
+                // The checker compares the lender in these reads with the lender in the log.
+                let watch = async {
+                    for _ in 0..4 {
+                        self.verify(step.pledge_id).await;
+                        sleep(INTERVAL / 4).await;
+                    }
+                };
+                futures::join!(self.assign(id, place, step.pledge_id), watch);
+            }
             let (order, target) = (format!("order {id}"), Target::PledgeId(step.pledge_id));
             let keep = format!("keep-{id}");
             let freeze = self.officers.freeze("keep a pledge", &keep, target, &order).await;
             // While a court keeps it, the bank cannot give it back.
             let lifted = self.lift(id, freeze, &order);
-            return futures::try_join!(self.give_back(id, place, step.pledge_id), lifted).map(drop);
+            return futures::try_join!(self.give_back(id, step.pledge_id), lifted).map(drop);
         }
-        self.give_back(id, place, step.pledge_id).await
+        self.give_back(id, step.pledge_id).await
+    }
+
+    async fn verify(&self, pledge_id: u64) -> Option<Pledge> {
+        let consistency = Consistency::Linearizable.into();
+        let asked = self.reads.verify_pledge(VerifyPledgeRequest { pledge_id, consistency });
+        self.reader.read(Question::Pledge { id: pledge_id, stale_ok: false }, asked).await?.pledge
+    }
+
+    /// Assigns a pledge to the bank in the other city. Returns `None` if a step was refused.
+    async fn assign(&self, id: &str, place: usize, pledge_id: u64) -> Option<()> {
+        let (other, document) = (place ^ 1, format!("assignment {id}"));
+        let assignee_bank = bank_of(self.account + other as u64);
+        let amendment =
+            Amendment { assignee_bank, document: document.clone(), ..Default::default() };
+        let request = |request_id, version, step| AmendPledgeRequest {
+            request_id,
+            pledge_id,
+            version,
+            step: Some(step),
+        };
+        let version = self.verify(pledge_id).await?.version;
+        let propose = async |id| {
+            self.firm[place]
+                .amend_pledge(request(id, version, Step::Amendment(amendment.clone())))
+                .await
+        };
+        let proposed =
+            self.firm_calls[place].write("amend", &format!("amend-{id}"), propose).await?;
+        let version = proposed.pledge?.version;
+        for bank in [place, other] {
+            let accept = async |id| {
+                self.bank[bank].amend_pledge(request(id, version, Step::Acceptance(true))).await
+            };
+            self.bank_calls[bank].write("amend", &format!("agree-{id}"), accept).await?;
+        }
+        let command =
+            Command::AmendmentConfirmation(AmendmentConfirmation { pledge_id, version, document });
+        self.officers.carry_out("assign", &format!("assign-{id}"), command).await.map(drop)
     }
 
     /// Until the court that keeps it does so no more.
@@ -159,14 +209,11 @@ impl Race {
     }
 
     /// Until the tonnes are free again, however far the pledge came.
-    async fn give_back(&self, id: &str, place: usize, pledge_id: u64) -> anyhow::Result<()> {
+    async fn give_back(&self, id: &str, pledge_id: u64) -> anyhow::Result<()> {
         for attempt in 1.. {
-            let consistency = Consistency::Linearizable.into();
-            let asked = self.reads.verify_pledge(VerifyPledgeRequest { pledge_id, consistency });
-            let question = Question::Pledge { id: pledge_id, stale_ok: false };
-            let Some(found) = self.reader.read(question, asked).await else { continue };
-            let pledge = found.pledge.context("a pledge")?;
+            let Some(pledge) = self.verify(pledge_id).await else { continue };
             let version = pledge.version;
+            let place = usize::from(pledge.pledgee_bank != bank_of(self.account));
             let (bank, calls) = (&self.bank[place], &self.bank_calls[place]);
             let request_id = format!("back-{id}-{attempt}");
             match pledge.status() {

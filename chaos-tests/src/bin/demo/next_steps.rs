@@ -31,7 +31,7 @@ impl NextSteps {
         console.say("  Show the state of the nodes:");
         console.say(&format!("    {registryctl} --as operator-1 cluster status"));
         if self.can_certify {
-            let (id, bank) = (pledge::PLEDGE_ID, pledge::PLEDGEE);
+            let (id, bank) = (pledge::PLEDGE_ID, pledge::OTHER);
             let (proof, policy) = (file(&format!("pledge-{id}.txt")), file(policy::FILE));
             console.say("  Issue a certificate of the released pledge, and verify it offline:");
             console.say(&format!(

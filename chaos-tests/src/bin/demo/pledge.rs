@@ -2,22 +2,26 @@
 //!
 //! The nodes of both cities confirm the pledge, and a bank in Wuhan finds it with a search. A second
 //! pledge of the same allowances is rejected. The price then falls, which triggers a margin call
-//! automatically. Finally, the bank releases the pledge.
+//! automatically. Finally, the loan is extended, assigned to the bank in Wuhan, and repaid.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
+use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::opening_ms;
 use registry_chaos_tests::pledging::{self, Close, pledge};
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::pki::{self, Role};
+use registry_client::proto::amend_pledge_request::Step;
+use registry_client::proto::controlled_command::Command;
 use registry_client::proto::event::What;
 use registry_client::proto::{
-    Account, Consistency, GetAccountRequest, ListInstrumentsRequest, PledgeRequest, PledgeStatus,
-    ProposePledgeRequest, SearchEncumbrancesRequest, Trade, TradeKind, VerifyPledgeRequest,
+    Account, AmendPledgeRequest, Amendment, AmendmentConfirmation, Consistency, GetAccountRequest,
+    ListInstrumentsRequest, Pledge, PledgeRequest, PledgeStatus, ProposePledgeRequest,
+    SearchEncumbrancesRequest, Trade, TradeKind, VerifyPledgeRequest,
 };
 use registry_client::{BankClient, FirmClient, PledgeSearchClient, ReadClient};
 
@@ -27,8 +31,9 @@ use crate::history::History;
 
 /// The number of this act's pledge, which is the first pledge in the ledger.
 pub(crate) const PLEDGE_ID: u64 = 1;
-pub(crate) const PLEDGEE: u32 = 102;
-const OTHER: u32 = 105;
+const PLEDGEE: u32 = 102;
+/// The bank in Wuhan, which takes the loan over.
+pub(crate) const OTHER: u32 = 105;
 const TONNES: i64 = 1_000;
 const CHUNK_TRADES: usize = 100;
 /// The pledge's warning line, as a percentage of the close. The price then falls to
@@ -87,7 +92,8 @@ pub(crate) async fn act(
     let shanghai_bank = bank(PLEDGEE, "shanghai")?;
     let warning_yuan = format_fen(close_fen * WARNING_PERCENT / 100);
     let mut contract = offer(PLEDGEE, pledged);
-    contract.terms.get_or_insert_default().warning_price_yuan = warning_yuan.clone();
+    let terms = contract.terms.get_or_insert_default();
+    (terms.warning_price_yuan, terms.maturity_date) = (warning_yuan.clone(), in_days(180));
     let step = pledge(&firm("wuhan")?, &shanghai_bank, &officers, contract).await?;
     console.say(&format!(
         "  {} pledges {} t to bank {PLEDGEE}, and two registry officers activate it as pledge {}",
@@ -161,9 +167,12 @@ pub(crate) async fn act(
 
     let found = verify(shanghai_bank.reads(), step.pledge_id).await?.pledge.unwrap_or_default();
     ensure!(found.status() == PledgeStatus::MarginCall, "expected a margin call: {found:?}");
-    let (pledge_id, version) = (found.pledge_id, found.version);
-    let all = PledgeRequest { pledge_id, version, ..Default::default() };
-    let released = shanghai_bank
+    let wuhan_bank = bank(OTHER, "wuhan")?;
+    let banks = [&shanghai_bank, &wuhan_bank];
+    let version =
+        Box::pin(extend_and_assign(console, cluster, &firm("wuhan")?, banks, &found)).await?;
+    let all = PledgeRequest { pledge_id: found.pledge_id, version, ..Default::default() };
+    let released = wuhan_bank
         .release_whole_pledge(all)
         .await?
         .pledge
@@ -174,6 +183,50 @@ pub(crate) async fn act(
     );
     console.say("  the firm repays the loan, and the bank releases the pledge");
     Ok(fallen_fen)
+}
+
+fn in_days(days: i64) -> String {
+    beijing::date_after(beijing::now(), days).to_string()
+}
+
+/// Extends the loan and assigns it to the bank in Wuhan. Returns the pledge's new version.
+async fn extend_and_assign(
+    console: &mut Console,
+    cluster: &Cluster,
+    firm: &FirmClient,
+    banks: [&BankClient; 2],
+    before: &Pledge,
+) -> anyhow::Result<u32> {
+    let (pledge_id, document, date) = (before.pledge_id, "supplement 1".to_owned(), in_days(365));
+    let amendment = Amendment {
+        maturity_date: date.clone(),
+        assignee_bank: OTHER,
+        document: document.clone(),
+        ..Default::default()
+    };
+    let request = |version, step| AmendPledgeRequest {
+        pledge_id,
+        version,
+        step: Some(step),
+        ..Default::default()
+    };
+    let proposed = firm.amend_pledge(request(before.version, Step::Amendment(amendment))).await?;
+    let version = proposed.pledge.unwrap_or_default().version;
+    for bank in banks {
+        bank.amend_pledge(request(version, Step::Acceptance(true))).await?;
+    }
+    let confirmation = AmendmentConfirmation { pledge_id, version, document };
+    cluster.officers()?.carry_out("", Command::AmendmentConfirmation(confirmation)).await?;
+    let after = verify(banks[1].reads(), pledge_id).await?.pledge.unwrap_or_default();
+    ensure!(
+        (after.pledgee_bank, after.activated_log_index) == (OTHER, before.activated_log_index),
+        "expected the same pledge with a new lender: {after:?}"
+    );
+    console.say(&format!(
+        "  one amendment extends the loan to {date} and assigns it to bank {OTHER} in Wuhan"
+    ));
+    console.say("  the collateral stays pledged throughout, with its original date");
+    Ok(after.version)
 }
 
 /// A bank in Wuhan, which does not know the pledge's number, checks the firm before lending to it.

@@ -16,6 +16,7 @@ pub(in crate::model) fn risks_collateral(command: &Command) -> bool {
         PledgeCommand::Release { .. }
             | PledgeCommand::AcceptSubstitution { .. }
             | PledgeCommand::Default { .. }
+            | PledgeCommand::Amend { .. }
             | PledgeCommand::CorrectClaim { .. }
     )
 }

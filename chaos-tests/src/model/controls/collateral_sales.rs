@@ -16,6 +16,8 @@ pub(in crate::model) struct CollateralSale {
     insurer: Option<AccountId>,
     /// The unsold collateral that the sale released.
     released: i128,
+    /// The contract quantity that an agreed sale removed. `None` for an enforced sale.
+    removed: Option<i128>,
 }
 
 impl CollateralSale {
@@ -31,15 +33,22 @@ impl Model {
         trade: &Trade,
         share: i128,
         released: i128,
+        removed: Option<i128>,
     ) {
         let (trade, insurer) = (*trade, self.paying_insurer(pledge));
-        let sale = CollateralSale { trade, pledge, share, insurer, released };
+        let sale = CollateralSale { trade, pledge, share, insurer, released, removed };
         self.controls.collateral_sales.push(sale);
     }
 
     pub(super) fn check_sale_reversible(&self, sale: &CollateralSale) -> Result<(), Refused> {
         let Trade { seller, seller_bank: bank, instrument, .. } = sale.trade;
-        self.refuse_stay(self.contract(sale.pledge)?)?;
+        let contract = self.contract(sale.pledge)?;
+        self.refuse_stay(contract)?;
+        if sale.removed.is_some()
+            && (contract.claim > 0 || contract.pledgee != bank || contract.instrument != instrument)
+        {
+            return refuse(Reason::NotReversible, "trade_number");
+        }
         if self.paying_insurer(sale.pledge) != sale.insurer {
             return refuse(Reason::ClaimTakenOver, "trade_number");
         }
@@ -67,11 +76,21 @@ impl Model {
         self.shift(seller, instrument, quantity.0.into(), (Position::Trading, Position::Pledged));
         self.shift(seller, instrument, sale.released, (Position::Registered, Position::Pledged));
         let contract = self.change(sale.pledge);
+        contract.tonnes += i128::from(quantity.0) + sale.released;
+        if let Some(removed) = sale.removed {
+            let is_released = contract.state == PledgeState::Released;
+            contract.terms.principal =
+                Fen(fits(sale.share) + if is_released { 0 } else { contract.terms.principal.0 });
+            contract.agreed_tonnes = contract.tonnes.min(contract.agreed_tonnes + removed);
+            contract.state =
+                if contract.recognised() { contract.state } else { PledgeState::Active };
+            contract.loan.pending = None;
+            return self.watch(sale.pledge);
+        }
         if contract.state == PledgeState::Released {
             contract.claim = contract.brought.iter().sum();
         }
         contract.state = PledgeState::Enforcing;
-        contract.tonnes += i128::from(quantity.0) + sale.released;
         contract.brought.push(-sale.share);
         self.note("reversed trade: sale of collateral");
     }

@@ -53,7 +53,9 @@ impl Model {
 impl Model {
     /// Finds the quantities by searching, with the conditions that adding and releasing must meet.
     pub(in crate::model) fn margin_cover(&self, contract: &Contract) -> Option<PledgeCover> {
-        [PledgeState::Active, PledgeState::MarginCall].contains(&contract.state).then_some(())?;
+        (contract.offered()
+            || [PledgeState::Active, PledgeState::MarginCall].contains(&contract.state))
+        .then_some(())?;
         let (close, close_date) = self.last_close(contract.instrument);
         let latest = self.controls.margin_prices.iter().rfind(|it| it.0 == contract.instrument);
         let (price_date, price) = latest.map_or((close_date, close), |it| (Some(it.1), it.2));
@@ -63,8 +65,9 @@ impl Model {
         let kept = least(|left| {
             left.saturating_mul(share) >= i128::from(contract.terms.principal.0) * 10_000
         });
-        let is_free =
-            self.shown(contract).stays == 0 && self.fresh_close(contract.instrument).is_some();
+        let is_free = !contract.offered()
+            && self.shown(contract).stays == 0
+            && self.fresh_close(contract.instrument).is_some();
         let shown = |figure: i128| i64::try_from(figure.max(0)).unwrap_or(i64::MAX);
         Some(PledgeCover {
             price,

@@ -67,6 +67,9 @@ impl Model {
                 (*from, *instrument, *quantity)
             }
             Command::Pledge(PledgeCommand::Propose(it)) => (it.from, it.instrument, it.quantity),
+            Command::Pledge(step @ PledgeCommand::AcceptDraft { .. }) => {
+                self.debit_of(&self.drafted_offer(step)?)?
+            }
             Command::Pledge(PledgeCommand::Substitute { offer, .. }) => {
                 (offer.from, offer.instrument, offer.quantity)
             }

@@ -3,6 +3,7 @@
 //! A wrong command carries one fault only, so that only one answer is right.
 
 mod allowance_reversals;
+mod amendments;
 mod auctions;
 mod books;
 mod calls;
@@ -117,6 +118,8 @@ pub struct Workload {
     staff_percent: u64,
     /// The percentage of commands that concern the claim of a pledge in default, if there is one.
     claim_percent: Option<u64>,
+    /// The share of requests that amend or draft a loan, in percent.
+    loan_percent: Option<u64>,
     /// The percentage of commands that record an allocation of the previous system.
     carried_percent: Option<u64>,
     /// The percentage of the commands that are about searches for encumbrances.
@@ -164,6 +167,7 @@ impl Workload {
             has_installations: false,
             staff_percent: 0,
             claim_percent: None,
+            loan_percent: None,
             carried_percent: None,
             search_percent: 0,
             roster_percent: 0,
@@ -269,7 +273,7 @@ impl Workload {
         {
             return asked;
         }
-        if let Some(asked) = self.emissions_call(model) {
+        if let Some(asked) = self.emissions_call(model).or_else(|| self.loan_call(model)) {
             return asked;
         }
         if let Some(asked) = self.search_call(model).or_else(|| self.roster_call(model)) {

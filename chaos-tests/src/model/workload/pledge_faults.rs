@@ -157,13 +157,19 @@ impl Workload {
             | PledgeCommand::DeclineSubstitution { pledge, version }
             | PledgeCommand::Default { pledge, version, .. }
             | PledgeCommand::CorrectClaim { pledge, version, .. }
+            | PledgeCommand::Amend { pledge, version, .. }
+            | PledgeCommand::DeclineAmendment { pledge, version }
+            | PledgeCommand::ConfirmAmendment { pledge, version, .. }
             | PledgeCommand::PayClaim { pledge, version, .. }
             | PledgeCommand::Enforce { pledge, version, .. } => match roll {
                 5 => *pledge = beyond,
                 _ => *version -= 1,
             },
             PledgeCommand::Sell { pledge, .. } => *pledge = beyond,
-            PledgeCommand::Propose(_) | PledgeCommand::TakeProceeds { .. } => {}
+            PledgeCommand::Propose(_)
+            | PledgeCommand::Draft(_)
+            | PledgeCommand::AcceptDraft { .. }
+            | PledgeCommand::TakeProceeds { .. } => {}
         }
         Some((actor, command))
     }

@@ -265,7 +265,11 @@ impl Workload {
         let (buyer, bank, money) = self.richest(model, contract.pledgor)?;
         (trade.buyer, trade.buyer_bank) = (buyer, bank);
         let price = i128::from(trade.price.0);
-        let needed = (contract.due() + price - 1) / price;
+        let (due, allowed) = match contract.loan.sale {
+            Some((sale, _)) => (contract.terms.principal.0.into(), sale.quantity.0.into()),
+            None => (contract.due(), i128::MAX),
+        };
+        let needed = ((due + price - 1) / price).min(allowed);
         let listed = model.block_threshold(trade.instrument, day.date) - 1;
         let most = needed.min(contract.tonnes).min(money / price).clamp(1, listed.into());
         let most = i64::try_from(most).ok()?;

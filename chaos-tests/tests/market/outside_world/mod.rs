@@ -3,12 +3,14 @@
 //!
 //! `bank` and `exchange` are the outside books, which never copy a balance from the registry.
 //! `world` runs a day and compares the books. The day's steps are in `payments`, `trading`, `loans`,
-//! `fees` and `statements`, and `incidents` decides which of them go wrong.
+//! `fees` and `statements`, and `incidents` decides which of them go wrong. `loan_books` is a
+//! market of its own, in which the banks manage many loans.
 
 mod bank;
 mod exchange;
 mod fees;
 mod incidents;
+mod loan_books;
 mod loans;
 mod payments;
 mod registry;

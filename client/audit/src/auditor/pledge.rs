@@ -16,6 +16,7 @@ impl Auditor {
         if rules_version >= MATURITY_ENDS_OFFERS {
             self.pledges.check_maturity(event)?;
         }
+        step.follows.extend(self.take_amendment(event)?);
         step.follows.extend(self.pledges.take(event, step.awaited, &self.books, rules_version)?);
         Ok(())
     }

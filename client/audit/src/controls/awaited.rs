@@ -22,6 +22,8 @@ pub(crate) const CLOSURE_REASON: &str = "ACCOUNT_CLOSED";
 pub(crate) enum Awaited {
     /// A margin call on a pledge, or the cure of a margin call.
     Margin { pledge: u64, called: bool },
+    /// The offer that an accepted draft becomes.
+    DraftedOffer { parties: crate::journal::terms::PledgeParties },
     /// The trade that sells pledged allowances.
     Sale { trade: u64 },
     /// The payment of an enforcement sale's proceeds to the pledgee.
@@ -159,6 +161,12 @@ impl Awaited {
         match (self, &event.what) {
             (Self::AfterReversal { what, .. } | Self::Inheritance { what, .. }, found) => {
                 **what == *found
+            }
+            (
+                Self::DraftedOffer { parties },
+                E::PledgeProposed { pledge, pledgor, pledgee, .. },
+            ) => {
+                (parties.pledge, parties.pledgor, parties.pledgee) == (*pledge, *pledgor, *pledgee)
             }
             (Self::Restoration(restoration), what) => restoration.is_made_by(what),
             (Self::SecuredRecall { account: of, postings }, E::RecallSecured { account }) => {
@@ -388,6 +396,7 @@ fn needs_checker(what: &EventKind) -> bool {
         // A court's order or ruling has a document and needs a checker. A release by the pledgee
         // has no document, and neither has a term that the offer or the freeze itself states.
         EventKind::PledgeReleased { document, .. }
+        | EventKind::PledgeAmended { confirmation: document, .. }
         | EventKind::PledgeCeilingSet { document, .. }
         | EventKind::FreezeExpirySet { document, .. } => !document.is_empty(),
         _ => matches!(what.approval(), Approval::Checker | Approval::Depends),

@@ -34,6 +34,8 @@ impl Auditor {
             EventKind::PledgeReleased { .. } => !matches!(awaited, Some(Awaited::Release { .. })),
             EventKind::PledgeDefaulted { .. }
             | EventKind::ClaimCorrected { .. }
+            | EventKind::AmendmentProposed { .. }
+            | EventKind::PledgeAmended { .. }
             | EventKind::InsurerRemoved { .. }
             | EventKind::UndertakingEnded { .. }
             | EventKind::Substituted { .. } => true,

@@ -15,6 +15,12 @@ impl Auditor {
         let EventKind::PledgeCeilingSet { parties, ceiling_fen, document } = &event.what else {
             return Ok(());
         };
+        let drafted_fen = self.pledges.drafted_ceiling_fen.take().unwrap_or(*ceiling_fen);
+        same(
+            "whether the accepted contract is the bank's open draft",
+            true,
+            drafted_fen == *ceiling_fen,
+        )?;
         let (number, pledge) = (parties.pledge, self.pledges.get(parties.pledge)?);
         let (own, named) = (format!("{:?}", pledge.parties), format!("{parties:?}"));
         same(label!("parties of pledge {number}"), own, named)?;

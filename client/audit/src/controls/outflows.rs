@@ -29,6 +29,11 @@ impl Auditor {
             EventKind::PledgeAccepted { parties }
             | EventKind::PledgeActivated { parties, .. }
             | EventKind::Substituted { parties, .. } => unrestricted(parties.pledgor, Scope::Units),
+            EventKind::PledgedSold { parties, .. }
+                if self.pledges.get(parties.pledge)?.claim_fen == 0 =>
+            {
+                self.holders.check_free(parties.pledgor, &[Scope::Units, Scope::Trading], i64::MAX)
+            }
             EventKind::UndertakingMade { account, .. } => unrestricted(*account, Scope::Units),
             EventKind::ClaimTakenOver { insurer, .. } => unrestricted(*insurer, Scope::Cash),
             EventKind::LockAccepted { parties } => unrestricted(parties.holder, Scope::Units),

@@ -67,6 +67,7 @@ impl Proposals {
             // `RequiredEvents::take` never matches an approval with any of these requirements.
             Awaited::Margin { .. }
             | Awaited::Sale { .. }
+            | Awaited::DraftedOffer { .. }
             | Awaited::Proceeds { .. }
             | Awaited::Reason
             | Awaited::Covered { .. }

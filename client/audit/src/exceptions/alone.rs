@@ -72,6 +72,9 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::RequestSigned { .. }
             | E::PledgeCertified { .. }
             | E::PledgeCertificateIssued { .. }
+            | E::AmendedPledgeCertified { .. }
+            | E::PledgeDrafted { .. }
+            | E::DraftAccepted { .. }
             | E::ComplianceCertified { .. }
             | E::CancellationCertified { .. }
             | E::SurrenderCertified { .. }

@@ -69,6 +69,12 @@ impl LimitedOperation {
             | EventKind::ClaimPaid { .. }
             | EventKind::ClaimTakenOver { .. }
             | EventKind::RepoOpened { .. } => false,
+            EventKind::AmendmentProposed { parties, tonnes, .. }
+            | EventKind::PledgeAmended { parties, tonnes, .. } => {
+                let (account, tonnes) = (parties.pledgor, *tonnes);
+                let deed = Self { account, tonnes, fen: 0, open_to_officers: false };
+                return is_of_firm(&event.actor, account).then_some(deed);
+            }
             EventKind::UndertakingMade { account, terms } => {
                 let (account, tonnes) = (*account, terms.tonnes);
                 return Some(Self { account, tonnes, fen: 0, open_to_officers: false });

@@ -201,6 +201,17 @@ codes! {
         /// Failed after being held for pledged allowances.
         FailedForPledge = 12 "failed for pledged tonnes";
     }
+    /// A party that must agree to an amendment of a pledge.
+    LoanParty {
+        /// The pledgor.
+        Firm = 1 "firm";
+        /// The pledgee.
+        Lender = 2 "lender";
+        /// The bank that takes the pledge over.
+        Assignee = 3 "assignee";
+        /// Two registry officers.
+        Officers = 4 "officers";
+    }
     /// A part of a holding that contains unencumbered allowances.
     FreePart {
         /// In the registry account and available (登记可用).

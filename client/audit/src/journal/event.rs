@@ -8,8 +8,8 @@ use registry_wording::text;
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{
     AllocationKind, Authority, ClusterChange, Date, FreePart, HolderKind, InstructionKind,
-    Instrument, OffsetRefusal, ParameterName, PledgeState, RestrictionScope, Sector, Shortage,
-    SigningRole, TradeStatus, TransferCause,
+    Instrument, LoanParty, OffsetRefusal, ParameterName, PledgeState, RestrictionScope, Sector,
+    Shortage, SigningRole, TradeStatus, TransferCause,
 };
 use super::compliance_file::{FileHeader, FirmRow};
 use super::emissions::{
@@ -18,9 +18,9 @@ use super::emissions::{
 };
 use super::posting::Posting;
 use super::terms::{
-    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, EncumbranceReport, FreezeTarget,
-    LockParties, OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures,
-    UndertakingTerms,
+    Amendment, AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, EncumbranceReport,
+    FreezeTarget, LockParties, OffsetItem, OtherTonnes, PledgeDraft, PledgeParties, PledgeTerms,
+    StatementFigures, UndertakingTerms,
 };
 use super::trade::TradeLine;
 use crate::repo::RepoTerms;

@@ -54,6 +54,18 @@ fields! {
         reference_date: Date, loan_to_value_bp: u64, warning_price_fen: i64,
         disposal_price_fen: i64, cure_period_ms: i64,
     }
+    /// A change of a loan's terms. `sale` has the tonnes and the lowest price in fen, and
+    /// `early_default` the claim in fen and the hash of the evidence.
+    + Default Amendment {
+        principal_fen: Option<i64>, ceiling_fen: Option<i64>, maturity: Option<Date>,
+        warning_price_fen: Option<i64>, disposal_price_fen: Option<i64>, assignee: Option<u64>,
+        sale: Option<(i64, i64)>, early_default: Option<(i64, [u8; 32])>, document: String,
+    }
+    /// A contract that a bank has drafted for a firm.
+    PledgeDraft {
+        number: u64, instrument: Instrument, tonnes: i64, terms: PledgeTerms, ceiling_fen: i64,
+        expires_at_ms: i64,
+    }
     /// Substitute collateral offered for a pledge.
     + Copy OtherTonnes {
         instrument: Instrument, tonnes: i64, from: FreePart, reference_price_fen: i64,

@@ -48,11 +48,16 @@ impl Auditor {
             same_fields!(what, expected, found;
                 pledgor_account pledgee_bank instrument quantity_tco2e contract_quantity_tco2e
                 from terms status version expires_at_ms filing_reference activated_log_index
-                cure_deadline_ms court_stays claim_yuan proceeds_yuan substitution);
+                cure_deadline_ms court_stays claim_yuan proceeds_yuan substitution
+                amendment_awaits amendment_expires_at_ms sale_tco2e sale_expires_at_ms former_pledgee_banks);
             let expected = value(pledge, self.controls.ceilings.get(&id).copied(), &self.books);
             let found = with_value.value.clone().unwrap_or_default();
             same_fields!(what, expected, found;
                 price_yuan price_date value_yuan loan_to_value_bp max_secured_yuan);
+            // A node of 1.0.0 does not state the debt.
+            if !found.debt_yuan.is_empty() {
+                same_fields!(what, expected, found; debt_yuan);
+            }
         }
         Ok(id)
     }
@@ -101,6 +106,8 @@ impl Auditor {
 
 /// Converts a pledge to the form in which a node lists it.
 fn listed(pledge: &Pledge) -> wire::Pledge {
+    let (pending, sale) = (pledge.amendments.pending.as_ref(), pledge.amendments.sale);
+    let former = pledge.amendments.former_pledgees.iter();
     wire::Pledge {
         pledge_id: pledge.parties.pledge,
         pledgor_account: pledge.parties.pledgor,
@@ -120,6 +127,12 @@ fn listed(pledge: &Pledge) -> wire::Pledge {
         claim_yuan: format_fen(pledge.claim_fen),
         proceeds_yuan: format_fen(pledge.proceeds_fen),
         substitution: pledge.other.as_ref().map(substitution),
+        amendment_awaits: pending.map_or(0, |it| it.1 as i32 + 1),
+        amendment_expires_at_ms: pending.map_or(0, |it| it.2),
+        sale_tco2e: sale.map_or(0, |it| it.0),
+        sale_expires_at_ms: sale.map_or(0, |it| it.2),
+        former_pledgee_banks: former.map(|it| u32::try_from(it.0).unwrap_or(u32::MAX)).collect(),
+        ..Default::default()
     }
 }
 
@@ -163,6 +176,7 @@ fn value(pledge: &Pledge, ceiling_fen: Option<i64>, books: &Books) -> wire::Pled
         // Rounded up. A ratio that does not fit in 32 bits is shown as 0.
         _ => u32::try_from((lent + value_fen - 1) / value_fen).unwrap_or(0),
     };
+    let has_debt = !matches!(pledge.stage, Stage::Released | Stage::Declined | Stage::Expired);
     wire::PledgeValue {
         max_secured_yuan: ceiling_fen.map(format_fen).unwrap_or_default(),
         price_yuan: format_fen(known.last_close_fen),
@@ -171,6 +185,8 @@ fn value(pledge: &Pledge, ceiling_fen: Option<i64>, books: &Books) -> wire::Pled
         loan_to_value_bp,
         // The margin calls that follow from the cover are audited as events.
         cover: None,
+        debt_yuan: format_fen(if has_debt { pledge.due_fen() } else { 0 }),
+        risks: None,
     }
 }
 

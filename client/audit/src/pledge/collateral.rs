@@ -10,7 +10,7 @@ use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, same};
 use crate::journal::code::{Date, Instrument, PositionPart, beijing_days};
 use crate::journal::event::{Event, EventKind};
-use crate::journal::terms::{OtherTonnes, PledgeParties};
+use crate::journal::terms::{OtherTonnes, PledgeParties, PledgeTerms};
 use crate::numbering::follows;
 
 /// First rules version in which a partial release after a default must leave cover for the claim.
@@ -82,10 +82,28 @@ impl Pledges {
                 claim_fen: 0,
                 proceeds_fen: 0,
                 other: None,
+                amendments: Default::default(),
             },
         );
         self.by_pledgor.entry(*pledgor).or_default().push(*id);
         self.hold(*pledgor, *instrument, *tonnes);
+        Ok(())
+    }
+
+    /// Checks that a pledge which was just offered is the bank's draft, and marks it as accepted.
+    pub(super) fn accept_draft(&mut self, event: &Event, number: u64) -> CheckResult {
+        let parties = self.get(number)?.parties;
+        let draft = self.drafts.remove(&(parties.pledgor, parties.pledgee));
+        let pledge = self.get_mut(number)?;
+        let PledgeTerms { reference_price_fen, reference_date, .. } = pledge.terms;
+        let draft = draft.filter(|it| {
+            let terms = PledgeTerms { reference_price_fen, reference_date, ..it.terms.clone() };
+            (it.instrument, it.tonnes, &terms) == (pledge.instrument, pledge.tonnes, &pledge.terms)
+                && event.ledger_time_ms < it.expires_at_ms
+        });
+        holds("whether the accepted contract is the bank's open draft", draft.is_some())?;
+        pledge.stage = Stage::Accepted;
+        self.drafted_ceiling_fen = draft.map(|it| it.ceiling_fen);
         Ok(())
     }
 
@@ -205,7 +223,12 @@ impl Pledges {
 
     /// Checks that the instrument is usable until the loan's maturity, or until the day of the
     /// event if the loan is overdue.
-    fn check_usable(&self, event: &Event, instrument: Instrument, maturity: Date) -> CheckResult {
+    pub(super) fn check_usable(
+        &self,
+        event: &Event,
+        instrument: Instrument,
+        maturity: Date,
+    ) -> CheckResult {
         let needed = maturity.days().max(beijing_days(event.ledger_time_ms));
         let until = self.usable_until.get(&instrument);
         holds(

@@ -107,6 +107,25 @@ topic_events! {
     241 ClaimCorrected (Pledge, since 16, Derived, Alone) {
         parties: PledgeParties, claim_fen: i64, evidence_sha256: [u8; 32],
     }
+    /// A party proposed an amendment or agreed to it, and another party must still agree.
+    197 AmendmentProposed (Pledge, since 17, None, Alone) {
+        parties: PledgeParties, tonnes: i64, amendment: Box<Amendment>, awaits: LoanParty,
+    }
+    /// An amendment took effect. Officers took part if it has a confirmation.
+    198 PledgeAmended (Pledge, since 17, None, Depends) {
+        parties: PledgeParties, tonnes: i64, amendment: Box<Amendment>, insurer: Option<u64>,
+        confirmation: String,
+    }
+    /// A pending amendment was declined. Without one, an agreed sale was withdrawn.
+    199 AmendmentDeclined (Pledge, since 17, None, Alone) {
+        parties: PledgeParties, assignee: Option<u64>,
+    }
+    /// A bank drafted a contract for a firm.
+    254 PledgeDrafted (Pledge, since 17, None, Alone) {
+        account: u64, bank: u64, draft: Box<PledgeDraft>,
+    }
+    /// A firm accepted a bank's draft. The next event records the pledge's offer.
+    255 DraftAccepted (Pledge, since 17, None, Alone) { account: u64, bank: u64, pledge: u64, }
     /// A firm allowed a bank to search its encumbrances until a date, or withdrew that consent.
     238 SearchConsentSet (Disclosure, since 16, None, Alone) {
         account: u64, bank: u64, until: Option<Date>,

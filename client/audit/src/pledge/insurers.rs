@@ -87,12 +87,16 @@ impl Pledges {
     /// Checks that a pledge has exactly this insurer, and that the pledgee still holds the claim.
     fn check_insurer(&self, parties: &PledgeParties, stated: Option<u64>) -> CheckResult {
         let pledge = parties.pledge;
-        let named = self.insurers.get(&pledge).map(|insurer| insurer.account);
+        let named = self.insurer_of(pledge);
         let [named, stated] =
             [named, stated].map(|it| it.map_or("none".to_owned(), |account| account.to_string()));
         same(label!("insurer of pledge {pledge}"), named, stated)?;
         let is_taken_over = self.claim_holder(pledge).is_some();
         same(label!("whether the claim of pledge {pledge} was taken over"), false, is_taken_over)
+    }
+
+    pub(super) fn insurer_of(&self, pledge: u64) -> Option<u64> {
+        self.insurers.get(&pledge).map(|insurer| insurer.account)
     }
 
     pub(super) fn claim_holder(&self, pledge: u64) -> Option<u64> {

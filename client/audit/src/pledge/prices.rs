@@ -102,7 +102,8 @@ pub(super) fn check_lines(
 ) -> CheckResult {
     at_close(books, instrument, lines.reference_fen, lines.date)?;
     fresh_close(event, books, instrument)?;
-    let in_order = 0 < lines.disposal_fen
+    let is_optional = books.rules_version >= crate::cluster::NO_MODES && lines.warning_fen > 0;
+    let in_order = (0 < lines.disposal_fen || (is_optional && lines.disposal_fen == 0))
         && lines.disposal_fen <= lines.warning_fen
         && lines.warning_fen <= lines.reference_fen;
     holds(

@@ -1,6 +1,8 @@
 //! Remembers the sales of collateral, and audits the restoration of a pledge after a reversed sale.
 
-use super::{Pledges, Stage, check_not_stayed, must_post};
+use super::prices::margin;
+use super::{Pledges, RUNNING, Stage, check_not_stayed, holds, must_post};
+use crate::books::Books;
 use crate::controls::awaited::{Awaited, amount_of_consequence};
 use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{Date, PositionPart};
@@ -55,25 +57,63 @@ impl Pledges {
         let Some(sale) = self.sales.remove(&trade) else { return Ok(None) };
         let pledge = sale.parties.pledge;
         check_not_stayed(self.get(pledge)?)?;
+        let is_same_loan =
+            self.get(pledge).is_ok_and(|it| it.claim_fen == 0 && it.parties == sale.parties);
+        holds(
+            "whether the loan is unchanged since its agreed sale",
+            is_same_loan || !self.agreed_sales.contains_key(&trade),
+        )?;
+        self.current_sale = Some(trade);
         let is_taken_over = self.claim_holder(pledge) != sale.insurer;
         same(label!("whether the claim of pledge {pledge} was taken over"), false, is_taken_over)?;
         Ok(Some(sale))
     }
 
-    pub(super) fn restore(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
-        let EventKind::PledgeRestored { parties, fen, .. } = event.what else { return Ok(()) };
+    /// Books the lender's share of an agreed sale, whose collateral has already left the pledge.
+    pub(super) fn repay_from_sale(&mut self, number: u64, fen: i64) -> CheckResult {
+        let pledge = self.get_mut(number)?;
+        let before = pledge.agreed_tonnes;
+        pledge.set_debt(pledge.terms.principal_fen - fen);
+        if pledge.terms.principal_fen == 0 {
+            pledge.stage = Stage::Released;
+        }
+        let removed = before - pledge.agreed_tonnes;
+        self.agreed_sales.extend(self.current_sale.map(|trade| (trade, removed)));
+        Ok(())
+    }
+
+    pub(super) fn restore(
+        &mut self,
+        event: &Event,
+        awaited: Option<&Awaited>,
+        books: &Books,
+    ) -> CheckResult<Vec<Awaited>> {
+        let EventKind::PledgeRestored { parties, fen, .. } = event.what else {
+            return Ok(Vec::new());
+        };
         let tonnes = amount_of_consequence(awaited)?;
+        let removed = self.current_sale.and_then(|trade| self.agreed_sales.remove(&trade));
         let pledge = self.get_mut(parties.pledge)?;
         must_post(event, &pledge.moved(PositionPart::Registered, PositionPart::Pledged, tonnes))?;
-        // The release gave up the unpaid claim, so only the reversed share is owed again.
-        if pledge.stage == Stage::Released {
-            pledge.claim_fen = pledge.proceeds_fen;
-        }
-        pledge.stage = Stage::Enforcing;
-        pledge.proceeds_fen -= fen;
         pledge.tonnes = pledge.tonnes.saturating_add(tonnes);
-        let instrument = pledge.instrument;
+        // A release gave up the unpaid debt, so only the reversed share is owed again.
+        let is_released = pledge.stage == Stage::Released;
+        if let Some(removed) = removed {
+            pledge.terms.principal_fen =
+                fen + if is_released { 0 } else { pledge.terms.principal_fen };
+            pledge.agreed_tonnes = pledge.agreed_tonnes.saturating_add(removed).min(pledge.tonnes);
+            if !RUNNING.contains(&pledge.stage) {
+                pledge.stage = Stage::Active;
+            }
+        } else {
+            if is_released {
+                pledge.claim_fen = pledge.proceeds_fen;
+            }
+            pledge.stage = Stage::Enforcing;
+            pledge.proceeds_fen -= fen;
+        }
+        let (instrument, follows) = (pledge.instrument, margin(pledge, books));
         self.hold(parties.pledgor, instrument, tonnes);
-        Ok(())
+        Ok(follows)
     }
 }

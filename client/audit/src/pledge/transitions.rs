@@ -2,8 +2,8 @@
 
 use super::prices::{at_watched_price, margin};
 use super::{
-    Pledges, Stage, check_not_stayed, holds, is_party, is_undertaken_offer, moved, must_post,
-    payment, unfrozen,
+    Pledges, RUNNING, Stage, check_not_stayed, holds, is_party, is_undertaken_offer, moved,
+    must_post, payment, unfrozen,
 };
 use crate::books::Books;
 use crate::cluster::OUTFLOWS_GATED;
@@ -24,12 +24,20 @@ impl Pledges {
         books: &Books,
         rules_version: u32,
     ) -> CheckResult<Vec<Awaited>> {
+        let before = changed(&event.what).and_then(|it| self.get(it.pledge).ok());
+        let before = before.map(|it| (it.instrument, it.tonnes, it.terms.principal_fen));
         let follows = self.change(event, awaited, books, rules_version)?;
-        // An enforcement sale and the payment of its proceeds are two events but one change, so
-        // only the payment increments the pledge's version.
-        if let Some(parties) = changed(&event.what) {
+        // A sale and the payment of its proceeds are two events but one change, so only the payment
+        // increments the pledge's version.
+        if let Some((parties, (instrument, tonnes, principal_fen))) =
+            changed(&event.what).zip(before)
+        {
             let pledge = self.get_mut(parties.pledge)?;
             pledge.version = pledge.version.saturating_add(1);
+            let has_ended = !RUNNING.contains(&pledge.stage) || pledge.instrument != instrument;
+            let is_outdated = pledge.tonnes < tonnes || pledge.terms.principal_fen != principal_fen;
+            pledge.amendments.sale.take_if(|(left, ..)| has_ended || *left == 0);
+            pledge.amendments.pending.take_if(|_| has_ended || is_outdated);
         }
         Ok(follows)
     }
@@ -55,7 +63,6 @@ impl Pledges {
         books: &Books,
         rules_version: u32,
     ) -> CheckResult<Vec<Awaited>> {
-        const RUNNING: [Stage; 2] = [Stage::Active, Stage::MarginCall];
         let now_ms = event.ledger_time_ms;
         let principal = principal(event, rules_version);
         let by = |role: &str, id: u64| same("acting party", &*format!("{role}/{id}"), principal);
@@ -64,11 +71,22 @@ impl Pledges {
                 || (is_officer(principal) && rules_version >= OUTFLOWS_GATED)
         };
         match &event.what {
-            EventKind::PledgeProposed { pledgor, .. } => {
+            EventKind::PledgeProposed { pledge, pledgor, .. } => {
                 if !is_undertaken_offer(event, awaited) {
                     by("firm", *pledgor)?;
                 }
                 self.propose(event, books)?;
+                if matches!(awaited, Some(Awaited::DraftedOffer { .. })) {
+                    self.accept_draft(event, *pledge)?;
+                }
+            }
+            EventKind::PledgeDrafted { account, bank, draft } => {
+                by("bank", *bank)?;
+                self.drafts.insert((*account, *bank), *draft.clone());
+            }
+            EventKind::DraftAccepted { account, bank, pledge } => {
+                let parties = PledgeParties { pledge: *pledge, pledgor: *account, pledgee: *bank };
+                return Ok(vec![Awaited::DraftedOffer { parties }]);
             }
             EventKind::PledgeAccepted { parties } => {
                 by("bank", parties.pledgee)?;
@@ -158,13 +176,17 @@ impl Pledges {
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Active, None);
                 must_post(event, &[])?;
             }
-            EventKind::PledgeDefaulted { parties, claim_fen, .. } => {
-                by("bank", parties.pledgee)?;
+            EventKind::PledgeDefaulted { parties, claim_fen, evidence_sha256 } => {
                 let pledge = self.in_stage(parties, &RUNNING)?;
-                holds(
-                    "whether the cure period has ended before the default is declared",
-                    now_ms >= pledge.cure_ends_ms(),
-                )?;
+                if is_officer(principal) {
+                    pledge.check_early_default(now_ms, (*claim_fen, *evidence_sha256))?;
+                } else {
+                    by("bank", parties.pledgee)?;
+                    holds(
+                        "whether the cure period has ended before the default is declared",
+                        now_ms >= pledge.cure_ends_ms(),
+                    )?;
+                }
                 holds(
                     "whether the pledge has no open offer of substitute collateral",
                     pledge.other.is_none(),
@@ -173,6 +195,9 @@ impl Pledges {
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Defaulted, None);
                 pledge.claim_fen = *claim_fen;
                 must_post(event, &[])?;
+                if is_officer(principal) {
+                    return Ok(vec![Awaited::Approval { province: None, by_operators: false }]);
+                }
             }
             EventKind::ClaimCorrected { parties, claim_fen, .. } => {
                 by("bank", parties.pledgee)?;
@@ -184,8 +209,18 @@ impl Pledges {
                 pledge.stage = Stage::Enforcing;
                 must_post(event, &[])?;
             }
-            EventKind::PledgedSold { parties, trade, tonnes, left, .. } => {
-                let pledge = self.in_stage(parties, &[Stage::Enforcing])?;
+            EventKind::PledgedSold { parties, date, trade, tonnes, left } => {
+                self.current_sale = Some((*date, *trade));
+                let is_agreed = self.get(parties.pledge)?.amendments.sale.is_some();
+                let pledge =
+                    self.in_stage(parties, if is_agreed { &RUNNING } else { &[Stage::Enforcing] })?;
+                if let Some((allowed, _, ends_ms)) = &mut pledge.amendments.sale {
+                    *allowed = allowed.saturating_sub(*tonnes);
+                    holds(
+                        "whether the sale keeps to the parties' agreement",
+                        *allowed >= 0 && now_ms < *ends_ms,
+                    )?;
+                }
                 check_not_stayed(pledge)?;
                 holds("whether the quantity sold is positive", *tonnes > 0)?;
                 same(
@@ -202,18 +237,25 @@ impl Pledges {
                 return Ok(vec![Awaited::Sale { trade: *trade }]);
             }
             EventKind::ProceedsPaid { parties, fen, disposed } => {
-                let pledge = self.in_stage(parties, &[Stage::Enforcing])?;
-                pledge.proceeds_fen = pledge.proceeds_fen.saturating_add(*fen);
+                let pledge =
+                    self.in_stage(parties, &[Stage::Active, Stage::MarginCall, Stage::Enforcing])?;
+                let is_agreed = pledge.stage != Stage::Enforcing;
+                pledge.proceeds_fen =
+                    pledge.proceeds_fen.saturating_add(if is_agreed { 0 } else { *fen });
                 let (account, mut paid) = (parties.pledgor, payment::to_pledgee(parties, *fen));
                 if *disposed {
                     let rest = std::mem::take(&mut pledge.tonnes);
-                    pledge.stage = Stage::Disposed;
+                    (pledge.stage, pledge.cure_deadline_ms) = (Stage::Disposed, None);
                     let back = (PositionPart::Pledged, PositionPart::Registered);
                     paid.extend(moved(account, pledge.instrument, back, rest));
                     let instrument = pledge.instrument;
                     self.hold(account, instrument, -rest);
                 }
                 must_post(event, &paid)?;
+                if is_agreed {
+                    self.repay_from_sale(parties.pledge, *fen)?;
+                    return Ok(margin(self.get(parties.pledge)?, books));
+                }
                 return Ok(self.forwarding(*parties, *fen).into_iter().collect());
             }
             EventKind::ClaimPaid { parties, fen, left_fen } => {
@@ -241,7 +283,7 @@ impl Pledges {
                     return Ok(vec![Awaited::Reason]);
                 }
             }
-            EventKind::PledgeRestored { .. } => self.restore(event, awaited)?,
+            EventKind::PledgeRestored { .. } => return self.restore(event, awaited, books),
             EventKind::UsableUntilSet { instrument, usable_until } => {
                 holds(
                     "whether the instrument is registered",
@@ -273,6 +315,9 @@ fn changed(what: &EventKind) -> Option<&PledgeParties> {
         | EventKind::PledgeEnforcing { parties, .. }
         | EventKind::ProceedsPaid { parties, .. }
         | EventKind::ClaimPaid { parties, .. }
+        | EventKind::AmendmentProposed { parties, .. }
+        | EventKind::PledgeAmended { parties, .. }
+        | EventKind::AmendmentDeclined { parties, .. }
         | EventKind::PledgeRestored { parties, .. }
         | EventKind::SubstitutionOffered { parties, .. }
         | EventKind::Substituted { parties, .. }

@@ -83,7 +83,8 @@ impl Auditor {
                 self.check_certified_holder(parties.pledgor, pledgor_uscc, pledgor_name)?;
                 self.check_certified_pledge(&event.what)
             }
-            EventKind::PledgeCertificateIssued { .. } => self.check_dated_pledge(event),
+            EventKind::PledgeCertificateIssued { .. }
+            | EventKind::AmendedPledgeCertified { .. } => self.check_dated_pledge(event),
             EventKind::ComplianceCertified { account, uscc, name, .. } => {
                 self.check_certified_holder(*account, uscc, name)?;
                 self.check_certified_year(event)
@@ -149,7 +150,7 @@ impl Auditor {
     }
 
     fn check_dated_pledge(&self, event: &Event) -> CheckResult {
-        let EventKind::PledgeCertificateIssued {
+        let (EventKind::PledgeCertificateIssued {
             parties,
             version,
             state,
@@ -163,7 +164,23 @@ impl Auditor {
             pledgee_name,
             activated_at_ms,
             issuer,
-        } = event.what.clone()
+        }
+        | EventKind::AmendedPledgeCertified {
+            parties,
+            version,
+            state,
+            instrument,
+            tonnes,
+            stays,
+            filing_reference,
+            activated_log_index,
+            pledgor_uscc,
+            pledgor_name,
+            pledgee_name,
+            activated_at_ms,
+            issuer,
+            ..
+        }) = event.what.clone()
         else {
             return Ok(());
         };
@@ -181,6 +198,24 @@ impl Auditor {
             pledgee_name,
         };
         self.check_certificate(&Event { what, ..event.clone() })?;
+        let known = &self.pledges.get(parties.pledge)?.amendments;
+        let name = |bank| self.books.banks.get(bank).map(|it| it.name.clone()).unwrap_or_default();
+        let former =
+            known.former_pledgees.iter().map(|(bank, at_ms)| (name(bank), *at_ms)).collect();
+        let stated = match &event.what {
+            EventKind::AmendedPledgeCertified {
+                amendment_count,
+                amended_at_ms,
+                former_pledgees,
+                ..
+            } => (*amendment_count, *amended_at_ms, former_pledgees.clone()),
+            _ => Default::default(),
+        };
+        equal(
+            "pledge stated in the proof certificate",
+            &(known.count, known.last_at_ms, former),
+            &stated,
+        )?;
         self.check_issuer(&issuer)?;
         let recorded = match activated_log_index {
             0 => Some(0),

@@ -57,6 +57,14 @@ topic_events! {
         pledgor_uscc: String, pledgor_name: String, pledgee_name: String,
         activated_at_ms: i64, issuer: String,
     }
+    /// A proof certificate of an amended pledge was issued, with its history.
+    169 AmendedPledgeCertified (Certificate, since 17, None, Alone) {
+        parties: PledgeParties, version: u32, state: PledgeState, instrument: Instrument,
+        tonnes: i64, stays: u64, filing_reference: String, activated_log_index: u64,
+        pledgor_uscc: String, pledgor_name: String, pledgee_name: String,
+        activated_at_ms: i64, issuer: String, amendment_count: u32, amended_at_ms: i64,
+        former_pledgees: Vec<(String, i64)>,
+    }
     /// The actor searched a firm's encumbrances, and got this report.
     239 EncumbrancesCertified (Disclosure, since 16, None, Alone) {
         report: Box<EncumbranceReport>,

@@ -19,8 +19,10 @@ use crate::emissions::is_declared_by;
 use crate::finding::{CheckResult, Violation, same, same_hash};
 use crate::journal::code::{Date, SigningRole, beijing_days};
 use crate::journal::event::{Event, EventKind};
+use crate::journal::terms::Amendment;
 use crate::pledge::Pledges;
 use crate::state::stored_books::kept;
+use registry_proto::registry::amend_pledge_request::Step;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Signatures {
@@ -58,6 +60,16 @@ fn operation_of(event: &Event) -> Option<Operation> {
             Operation::ReleasePledge
         }
         EventKind::Substituted { .. } => Operation::AcceptSubstitution,
+        // Officers sign the approval of an amendment or an early default.
+        EventKind::PledgeDefaulted { .. } | EventKind::PledgeAmended { .. }
+            if event.actor.starts_with("registry/") =>
+        {
+            return None;
+        }
+        EventKind::AmendmentProposed { .. } | EventKind::PledgeAmended { .. } => {
+            Operation::AmendPledge
+        }
+        EventKind::PledgeDrafted { .. } => Operation::DraftPledge,
         EventKind::PledgeDefaulted { .. } => Operation::DeclareDefault,
         EventKind::ClaimCorrected { .. } => Operation::CorrectClaim,
         EventKind::EmissionsDeclared { .. } => Operation::DeclareEmissions,
@@ -157,7 +169,9 @@ impl Signatures {
     ) -> CheckResult {
         // The checker of a bank's order signs the approval, whose event follows the operation.
         let is_ordered = self.signed.as_ref().is_some_and(|it| it.operation == Operation::Approve);
-        if is_ordered && operation != Operation::Approve && event.actor.starts_with("bank/") {
+        let can_be_ordered =
+            event.actor.starts_with("bank/") || operation == Operation::AmendPledge;
+        if is_ordered && operation != Operation::Approve && can_be_ordered {
             return Ok(());
         }
         let demanded = self.demanded.take();
@@ -187,6 +201,21 @@ impl Signatures {
     }
 }
 
+fn is_amendment(signed: &proto::Amendment, of: &Amendment) -> bool {
+    let amounts = [
+        (&signed.principal_yuan, of.principal_fen),
+        (&signed.max_secured_yuan, of.ceiling_fen),
+        (&signed.warning_price_yuan, of.warning_price_fen),
+        (&signed.disposal_price_yuan, of.disposal_price_fen),
+        (&signed.sale_lowest_price_yuan, of.sale.map(|it| it.1)),
+        (&signed.claim_yuan, of.early_default.map(|it| it.0)),
+    ];
+    amounts.iter().all(|(yuan, fen)| parse_fen(yuan).ok() == *fen)
+        && signed.maturity_date == of.maturity.map(|it| it.to_string()).unwrap_or_default()
+        && u64::from(signed.assignee_bank) == of.assignee.unwrap_or_default()
+        && signed.sale_tco2e == of.sale.map_or(0, |it| it.0)
+}
+
 fn says<M: Message + Default>(request: &[u8], holds: impl FnOnce(M) -> bool) -> bool {
     M::decode(request).is_ok_and(holds)
 }
@@ -207,6 +236,9 @@ fn names_current_version(operation: Operation, request: &[u8], pledges: &Pledges
                 now(it.pledge_id) == Some(it.version)
                     && (it.quantity_tco2e == 0) == (operation == Operation::ReleaseWholePledge)
             })
+        }
+        Operation::AmendPledge => {
+            says(request, |it: proto::AmendPledgeRequest| now(it.pledge_id) >= Some(it.version))
         }
         // An older version is accepted, so that the pledgor cannot delay a default by changing the
         // pledge.
@@ -245,6 +277,24 @@ fn request_matches(request: &[u8], event: &Event, proposals: &Proposals) -> bool
                 it.pledge_id == parties.pledge
                     && parse_fen(&it.claim_yuan).is_ok_and(|claim| claim == *claim_fen)
                     && it.evidence_sha256[..] == evidence_sha256[..]
+            })
+        }
+        EventKind::AmendmentProposed { parties, amendment, .. }
+        | EventKind::PledgeAmended { parties, amendment, .. } => {
+            says(request, |it: proto::AmendPledgeRequest| {
+                it.pledge_id == parties.pledge
+                    && match &it.step {
+                        Some(Step::Amendment(signed)) => is_amendment(signed, amendment),
+                        Some(Step::Repayment(signed)) => signed.document == amendment.document,
+                        other => other.is_some(),
+                    }
+            })
+        }
+        EventKind::PledgeDrafted { account, draft, .. } => {
+            says(request, |it: proto::ProposePledgeRequest| {
+                let principal = it.terms.and_then(|terms| parse_fen(&terms.principal_yuan).ok());
+                (it.pledgor_account, it.quantity_tco2e, principal)
+                    == (*account, draft.tonnes, Some(draft.terms.principal_fen))
             })
         }
         EventKind::EmissionsDeclared { account, year, declarations } => {

@@ -24,8 +24,9 @@ const urgentFirst = (items) => [true, false].flatMap((wanted) => items.filter(({
 /** @param {import('../route.js').PageProps} props */
 export function Page({ now, inbox: got }) {
   /** @param {Row} item @param {string} list */
-  const entry = ({ what, kind, due_at_ms: due, actions, parties }, list) => html`<li data-kind=${kind} class=${isUrgent(kind, list) ? 'urgent' : undefined}>
+  const entry = ({ what, kind, due_at_ms: due, actions, parties, details = [] }, list) => html`<li data-kind=${kind} class=${isUrgent(kind, list) ? 'urgent' : undefined}>
     <p>${isUrgent(kind, list) && html`<strong class="tag">${t('Urgent')}</strong> `}${what}</p>
+    ${details.map((/** @type {string} */ detail) => html`<p>${detail}</p>`)}
     ${parties.length > 0 && html`<p class="note">${partiesNamed(parties)}</p>`}
     ${due && html`<p class="note">${t('Due by {time}', { time: moment(due) })}</p>`}
     <${Buttons} actions=${actions} />

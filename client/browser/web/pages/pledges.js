@@ -15,8 +15,7 @@ import { Unverifiable, Verdict } from './pledges/verdict.js';
 /** @import { Row } from '../line.js' */
 
 const SEARCHED = ['pledge_id', 'pledgor_account', 'pledgee_bank', 'instrument', 'quantity_tco2e', 'told'];
-const IN_DEFAULT = ['DEFAULTED', 'ENFORCING'];
-const IN_TROUBLE = ['MARGIN_CALL', ...IN_DEFAULT];
+const IN_TROUBLE = ['MARGIN_CALL', 'DEFAULTED', 'ENFORCING'];
 
 /** @param {import('../route.js').PageProps} props */
 export function Page({ chosen: { pledge }, now }) {
@@ -33,16 +32,10 @@ export function Page({ chosen: { pledge }, now }) {
 }
 
 /**
- * Returns the collateral's value at the margin price, and the value that it must have, in fen. The ledger
- * computes them only for an active pledge, so an offer is compared with its contract's warning line.
+ * Returns the ledger's value of the collateral at the margin price, and the value that it must have, in fen.
  * @param {Row} pledge
  */
-function valueAndLine(pledge) {
-  if (pledge.required_yuan) return { value: fen(pledge.margin_value_yuan), line: fen(pledge.required_yuan) };
-  const { margin_price_yuan: price, warning_price_yuan: warning, quantity_tco2e: held, contract_quantity_tco2e: agreed } = pledge;
-  if (!price || !warning) return { value: 0n, line: 0n };
-  return { value: BigInt(held) * fen(price), line: BigInt(agreed) * fen(warning) };
-}
+const valueAndLine = ({ margin_value_yuan: value, required_yuan: line }) => (line ? { value: fen(value), line: fen(line) } : { value: 0n, line: 0n });
 
 /** Sorts pledges by the ratio of their value to the warning line, lowest first. @param {Row[]} pledges */
 function byMargin(pledges) {
@@ -56,7 +49,7 @@ function byMargin(pledges) {
 /** A pledge in default has no distance from the line, because it gets no more margin calls. @param {Row} pledge */
 function margin(pledge) {
   const { value, line } = valueAndLine(pledge);
-  if (!line || IN_DEFAULT.includes(pledge.status)) return '';
+  if (!line) return '';
   const above = value - line;
   return html`<span class=${above < 0n ? 'attention' : undefined}>${signed(perCent(above, line))}%</span>`;
 }

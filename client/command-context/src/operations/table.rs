@@ -53,6 +53,10 @@ pub(super) const ROLES: &[(&str, &[&str])] = &[
     ("registry.v1.PledgeService/ReleaseWholePledge", &["bank"]),
     ("registry.v1.PledgeService/ReleasePartOfPledge", &["bank"]),
     ("registry.v1.PledgeService/CorrectClaim", &["bank"]),
+    ("registry.v1.PledgeService/AmendPledge", &["bank", "firm"]),
+    ("registry.v1.PledgeService/DeclineAmendment", &["registry", "bank", "firm"]),
+    ("registry.v1.PledgeService/DraftPledge", &["bank"]),
+    ("registry.v1.PledgeService/AcceptDraft", &["firm"]),
     ("registry.v1.ControlService/Propose", &["registry", "exchange", "bank", "firm", "operator", "province"]),
     ("registry.v1.ControlService/Approve", &["registry", "bank", "firm", "operator"]),
     ("registry.v1.ControlService/Decline", &["registry", "bank", "firm", "operator"]),
@@ -289,6 +293,7 @@ pub(super) const ROLES: &[(&str, &[&str])] = &[
     ("PersonReinstatement", &["registry"]),
     ("ApplicationApproval", &["registry"]),
     ("TradeCorrection", &["registry"]),
+    ("AmendmentConfirmation", &["registry"]),
 ];
 
 /// The roles to which a read returns only their own records.

@@ -129,6 +129,9 @@ pub(crate) fn does(command: &Command) -> String {
                 of.document
             )
         }
+        Command::AmendmentConfirmation(of) => {
+            sentence!("confirm the pending amendment of pledge {} ({})", of.pledge_id, of.document)
+        }
         Command::CourtRelease(of) => {
             let (pledge, document) = (of.pledge_id, &of.document);
             sentence!("release pledge {pledge} in full, by court order ({document})")

@@ -1,32 +1,46 @@
-//! `consent`: a firm allows a bank to see its emissions and shortfall for a limited time.
+//! `consent`: a firm allows a bank to see its figures for a limited time.
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::proto::{
     GetConsentedObligationsRequest, ListConsentsReply, ListConsentsRequest, SetConsentReply,
-    SetConsentRequest,
+    SetConsentRequest, SetIntensityConsentRequest,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::own;
 use registry_command_context::paging::{Paging, paged};
-use registry_presentation::output::Page;
+use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 use registry_support::errors::Usage;
 
-use crate::compliance;
+use crate::pledge::search;
+use crate::{compliance, green_finance};
 
 /// Consents that firms give to banks.
 #[derive(Debug, Subcommand)]
 pub enum ConsentCommand {
-    /// Let a bank see your emissions, surrenders and shortfall until a date (firm).
+    /// Let a bank see your compliance, intensity or encumbrances until a date (firm).
     ///
-    /// The new consent replaces any earlier consent to this bank.
-    Give(Give),
+    /// Choose one or more scopes. Without a choice, the scope is compliance. Each replaces any
+    /// earlier consent of that scope to this bank.
+    Give {
+        #[command(flatten)]
+        give: Give,
+        #[command(flatten)]
+        scopes: Scopes,
+    },
     /// End your consent to a bank immediately (firm).
-    End(Parties),
+    ///
+    /// Choose one or more scopes. Without a choice, the scope is compliance.
+    End {
+        #[command(flatten)]
+        parties: Parties,
+        #[command(flatten)]
+        scopes: Scopes,
+    },
     /// List the firms' consents to banks (registry, auditor, firm, bank).
     ///
     /// Consents that a firm has ended are not listed.
@@ -43,6 +57,19 @@ pub struct Parties {
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long)]
     pub(crate) bank: u32,
+}
+
+#[derive(Debug, Args)]
+pub struct Scopes {
+    /// Scope: your emissions, surrenders and shortfall.
+    #[arg(long)]
+    compliance: bool,
+    /// Scope: certificates of your emission intensity and reduction measures.
+    #[arg(long)]
+    intensity: bool,
+    /// Scope: searches of your allowances and the claims on them.
+    #[arg(long)]
+    search: bool,
 }
 
 #[derive(Debug, Args)]
@@ -91,10 +118,19 @@ pub struct Show {
 impl ConsentCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
-            Self::Give(give) => give.parties.set(global, give.last_day("consent")?).await,
-            Self::End(parties) => {
-                let told = "the consent has ended: the bank can no longer see the firm's emissions";
-                Ok(parties.set(global, "").await?.with_headline(told.to_owned()))
+            Self::Give { give, scopes } => {
+                scopes.set(&give.parties, global, give.last_day("consent")?).await
+            }
+            Self::End { parties, scopes } => {
+                let told = match scopes.intensity || scopes.search {
+                    true => {
+                        "the chosen consents have ended: the bank keeps the documents that it has"
+                    }
+                    false => {
+                        "the consent has ended: the bank can no longer see the firm's emissions"
+                    }
+                };
+                Ok(scopes.set(parties, global, "").await?.with_headline(told.to_owned()))
             }
             Self::List(list) => list.run(global).await,
             Self::Show(show) => show.run(global).await,
@@ -102,12 +138,37 @@ impl ConsentCommand {
     }
 }
 
-impl Parties {
-    async fn set(&self, global: &Global, until: &str) -> Result<Page> {
-        let request = self.request(global, until).await?;
-        Ok(consent_page(global.firm()?.set_consent(request).await?))
+impl Scopes {
+    /// Sets each chosen consent with a request of its own. Setting a consent twice does no harm, so
+    /// the command can be repeated after a failure.
+    async fn set(&self, parties: &Parties, global: &Global, until: &str) -> Result<Page> {
+        let request = parties.request(global, until).await?;
+        let of_scope = |scope: &str| {
+            let id = global.request_id.as_ref().map(|id| format!("{id}-{scope}"));
+            SetConsentRequest { request_id: id.unwrap_or_default(), ..request.clone() }
+        };
+        let (mut reply, mut scopes) = (SetConsentReply::default(), Vec::new());
+        if self.compliance || !(self.intensity || self.search) {
+            reply = global.firm()?.set_consent(request.clone()).await?;
+            scopes.push("compliance");
+        }
+        if self.intensity {
+            let SetConsentRequest { request_id, account_id, bank_id, until_date } =
+                of_scope("intensity");
+            let request =
+                SetIntensityConsentRequest { request_id, account_id, bank_id, until_date };
+            reply = green_finance::client(global)?.set_intensity_consent(request).await?;
+            scopes.push("intensity");
+        }
+        if self.search {
+            reply = search::client(global)?.set_search_consent(of_scope("search")).await?;
+            scopes.push("search");
+        }
+        Ok(consent_page(reply).one(Record::default().with("scopes", scopes)))
     }
+}
 
+impl Parties {
     pub(crate) async fn request(&self, global: &Global, until: &str) -> Result<SetConsentRequest> {
         Ok(SetConsentRequest {
             request_id: global.write_id(),

@@ -63,6 +63,11 @@ pub(crate) fn does(of: &FirmOrder) -> String {
             let (tonnes, pledge) = (grouped(of.quantity_tco2e), of.pledge_id);
             sentence!("add {tonnes} t of account {account} to pledge {pledge}")
         }
+        Order::PledgeAmendment(of) => pledge::loan_view::describe(of),
+        Order::DraftAcceptance(of) => {
+            let (draft, bank) = (of.draft_id, of.bank_id);
+            sentence!("accept draft {draft} of bank {bank} for account {account}")
+        }
         Order::Substitution(offer) => substituting(account, offer),
         Order::Repo(offer) => selling(account, &offer.terms.clone().unwrap_or_default()),
         Order::RepoAcceptance(of) => {
@@ -168,12 +173,16 @@ pub(crate) fn waits_for(order: &Order) -> Option<String> {
         Order::Surrender(_) | Order::Help(_) => Some(compliance::view::APPLIED.to_owned()),
         Order::Withdrawal(of) => Some(cash::view::set_aside(of.bank_id)),
         Order::Pledge(_) => pledge::view::waits_for(PledgeStatus::Proposed).map(str::to_owned),
+        Order::DraftAcceptance(_) => {
+            pledge::view::waits_for(PledgeStatus::Accepted).map(str::to_owned)
+        }
         Order::Substitution(_) => Some(pledge::view::OTHER_TONNES_OFFERED.to_owned()),
         Order::Repo(_) => Some(repo::view::OFFERED.to_owned()),
         Order::Lock(_) => Some(lock::view::OFFERED.to_owned()),
         Order::Undertaking(_) => Some(products_view::UNDERTAKEN.to_owned()),
         Order::Cancellation(_)
         | Order::PledgeAddition(_)
+        | Order::PledgeAmendment(_)
         | Order::RepoAcceptance(_)
         | Order::ClaimPayment(_)
         | Order::ClaimTakeover(_)

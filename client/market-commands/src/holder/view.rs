@@ -40,7 +40,7 @@ pub(crate) fn standing(account: &Account) -> Record {
 }
 
 fn absent(keys: &[&'static str]) -> Record {
-    keys.iter().fold(Record::default(), |record, key| record.with_detail(key, Value::Null))
+    keys.iter().fold(Record::default(), |record, key| record.with_detail(*key, Value::Null))
 }
 
 pub(crate) fn restriction(restriction: &Restriction) -> Record {

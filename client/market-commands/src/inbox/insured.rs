@@ -25,8 +25,8 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
 }
 
 fn item(insured: InsuredPledge) -> Option<Item> {
+    let outstanding = outstanding_yuan(insured.pledge.as_ref()?)?;
     let pledge = insured.pledge?.pledge?;
-    let outstanding = outstanding_yuan(&pledge)?;
     let (id, yuan) = (pledge.pledge_id, grouped(&outstanding));
     let parties = (pledge.pledgor_account, pledge.pledgee_bank);
     if !insured.paid_yuan.is_empty() {

@@ -32,6 +32,7 @@ pub(super) enum Step {
         version: u32,
     },
     Enforcement(u64),
+    Amendment(u64),
     CarryOver(u64),
     Resumption(String),
     RepoAcceptance(u64),
@@ -53,6 +54,8 @@ pub(super) struct Item {
     pub(super) is_about_pledge: bool,
     /// The sentence is written last, so that names are looked up only for the items that are shown.
     sentence: Sentence,
+    /// Further sentences that follow the first one.
+    details: Vec<String>,
     actions: Vec<Action>,
     /// Identifies the matter within its kind, if neither the deadline nor the actions do.
     subject: Option<String>,
@@ -75,6 +78,7 @@ impl Item {
             step: None,
             is_about_pledge: false,
             sentence: Box::new(|_, _| what),
+            details: Vec::new(),
             actions: Vec::new(),
             subject: None,
             dated_ms: 0,
@@ -106,6 +110,11 @@ impl Item {
 
     pub(super) fn due(self, due_at_ms: impl Into<Option<i64>>) -> Self {
         Self { due_at_ms: due_at_ms.into(), ..self }
+    }
+
+    pub(super) fn with_details(mut self, details: impl IntoIterator<Item = String>) -> Self {
+        self.details.extend(details);
+        self
     }
 
     pub(super) fn with_actions(mut self, actions: impl IntoIterator<Item = Action>) -> Self {
@@ -157,6 +166,7 @@ impl Item {
         let (kind, due_at_ms, actions) =
             (self.kind, self.due_at_ms, std::mem::take(&mut self.actions));
         let mentioned = std::mem::take(&mut self.mentioned);
+        let details = std::mem::take(&mut self.details);
         let what = self.into_sentence(names);
         let record = Record::default()
             .with("kind", kind)
@@ -165,7 +175,11 @@ impl Item {
             .with_detail("actions", actions.iter().map(Action::json).collect::<Vec<_>>())
             .with_detail("parties", mentioned)
             .with_text(what);
-        actions.iter().map(Action::line).fold(record, Record::with_text)
+        let record = match details.is_empty() {
+            true => record,
+            false => record.with_detail("details", details.clone()),
+        };
+        details.into_iter().chain(actions.iter().map(Action::line)).fold(record, Record::with_text)
     }
 }
 

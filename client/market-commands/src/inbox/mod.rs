@@ -12,6 +12,7 @@ mod day;
 mod held_trades;
 mod insured;
 mod item;
+mod loans;
 mod locks;
 mod names;
 mod objections;
@@ -90,6 +91,7 @@ enum Source {
     ComplianceFiles,
     Withdrawals,
     Balance,
+    Proceeds,
     CarryOver,
     Locks,
     Day,
@@ -123,6 +125,7 @@ impl Source {
                 Self::Undertakings,
                 Self::Withdrawals,
                 Self::Balance,
+                Self::Proceeds,
                 Self::Outcomes,
                 Self::Persons,
             ],
@@ -164,6 +167,7 @@ impl Source {
             Self::Obligations => Box::pin(obligations::read(reader)),
             Self::ComplianceFiles => Box::pin(compliance_files::read(reader)),
             Self::Balance => Box::pin(balance::read(reader)),
+            Self::Proceeds => Box::pin(loans::read_proceeds(reader)),
             Self::Withdrawals => Box::pin(withdrawals::read(reader)),
             Self::CarryOver => Box::pin(carry_over::read(reader)),
             Self::Locks => Box::pin(locks::read(reader)),
@@ -191,6 +195,7 @@ impl Source {
             Self::Obligations => ("obligations", "the firms' obligations"),
             Self::ComplianceFiles => ("compliance_files", "the applied compliance files"),
             Self::Balance => ("balance", "the reported balance"),
+            Self::Proceeds => ("proceeds", "the waiting proceeds"),
             Self::Withdrawals => ("withdrawals", "the open withdrawals"),
             Self::CarryOver => ("carry_over", "the carry-over applications"),
             Self::Locks => ("locks", "the list of locks"),

@@ -17,6 +17,7 @@ use super::item::{Findings, Item, List};
 use super::reader::{Entries, PAGE_SIZE, Reader, Role};
 use crate::controls::outcomes::described;
 use crate::controls::proposal_view;
+use crate::pledge::loan_view;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let about = match reader.role {
@@ -137,6 +138,14 @@ fn of_event(event: &Event) -> Option<Item> {
             let id = pledge(&of.pledge);
             ("request_approved", sentence!("the registry activated pledge {id} at {time}"))
         }
+        What::PledgeAmended(of) => {
+            let id = pledge(&of.pledge);
+            ("loan_amended", sentence!("the loan under pledge {id} was amended at {time}"))
+        }
+        What::AmendmentDeclined(of) => {
+            let id = pledge(&of.pledge);
+            ("request_declined", sentence!("{actor} ended the amendment of pledge {id} at {time}"))
+        }
         What::LimitsSet(_) => {
             ("limits_changed", sentence!("the registry changed your daily limits at {time}"))
         }
@@ -147,11 +156,22 @@ fn of_event(event: &Event) -> Option<Item> {
     };
     let is_about_pledge = matches!(
         event.what,
-        Some(What::PledgeDeclined(_) | What::PledgeExpired(_) | What::PledgeActivated(_))
+        Some(
+            What::PledgeDeclined(_)
+                | What::PledgeExpired(_)
+                | What::PledgeActivated(_)
+                | What::PledgeAmended(_)
+                | What::AmendmentDeclined(_)
+        )
     );
+    let changes = match &event.what {
+        Some(What::PledgeAmended(of)) => of.amendment.iter().flat_map(loan_view::changes).collect(),
+        _ => Vec::new(),
+    };
     Some(
         Item::new(List::ForInformation, kind, what)
             .about(event.event)
+            .with_details(changes)
             .dated(event.ledger_time_ms)
             .about_pledge(is_about_pledge),
     )

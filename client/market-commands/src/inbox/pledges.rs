@@ -1,5 +1,7 @@
 //! Pledges: offers, activation, substitute collateral, margin calls, defaults and maturity.
 
+use std::sync::OnceLock;
+
 use anyhow::Result;
 use registry_client::proto::event::What;
 use registry_client::proto::event_filter::About;
@@ -12,11 +14,12 @@ use registry_presentation::words::{grouped, moment};
 
 use super::action::Action;
 use super::item::{Findings, Item, List, Step};
+use super::loans;
 use super::reader::{Entries, PAGE_SIZE, Reader, Role, end_of};
 use crate::controls::effect::is_low_claim;
-use crate::pledge::products_view::outstanding_yuan;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
+    let first_page = &OnceLock::new();
     let pledges = Entries::read(|after_pledge_id| async move {
         let request = ListPledgesRequest {
             pledgor_account: reader.role.account(),
@@ -27,6 +30,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
             consistency: reader.consistency,
         };
         let page = reader.reads.list_pledges(request).await?;
+        first_page.get_or_init(|| (page.drafts, page.assignments));
         Ok((page.pledges, page.next_after_pledge_id, page.stamp))
     });
     let Entries { entries: listed, stamp, is_cut } = pledges.await?;
@@ -42,7 +46,14 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         entries.push(OpenPledge { pledge, terms, value, has_low_claim, role, now_ms });
     }
     let pledges = Entries { entries, stamp, is_cut };
-    Ok(pledges.findings(|open| open.items().into_iter().map(|item| item.about_pledge(true))))
+    let mut findings = pledges.findings(|open| open.items());
+    if let Some((drafts, assignments)) = first_page.get() {
+        findings.items.extend(drafts.iter().filter_map(|it| loans::draft(it, role)));
+        let offered = assignments.iter().filter_map(|it| it.pledge.as_ref());
+        findings.items.extend(offered.filter_map(|it| loans::amendment(it, role)));
+    }
+    findings.items.iter_mut().for_each(|item| item.is_about_pledge = true);
+    Ok(findings)
 }
 
 /// Returns whether an insurer has taken the claim over, which makes the claim final. Only the
@@ -89,7 +100,12 @@ impl OpenPledge {
             (PledgeStatus::Enforcing, _) => vec![self.default()],
             _ => Vec::new(),
         };
+        let is_pending = self.pledge.amendment_expires_at_ms > self.now_ms;
+        items.extend(loans::amendment(&self.pledge, self.role).filter(|_| is_pending));
         if self.role != Role::Registry {
+            let may_sell = self.pledge.sale_expires_at_ms > self.now_ms;
+            items.extend(loans::agreed_sale(&self.pledge).filter(|_| may_sell));
+            items.extend(loans::risks(&self.pledge, &self.value, self.role));
             items.extend(self.substitution().into_iter().flatten());
             items.extend(self.has_low_claim.then(|| self.low_claim()));
         }
@@ -210,13 +226,17 @@ impl OpenPledge {
             }
             false => Some(self.action("add")),
         };
-        item.due(due).with_actions(action)
+        let (price, date) = (cover.margin_price_yuan, cover.margin_price_date);
+        let cure = grouped(cover.cure_tco2e);
+        let basis =
+            sentence!("at the margin price of {price} yuan on {date}, {cure} t more end the call");
+        item.due(due).with_details([basis]).with_actions(action)
     }
 
     fn default(&self) -> Item {
         let (id, tonnes, instrument, _) = self.facts();
-        let unpaid = outstanding_yuan(&self.pledge).unwrap_or_default();
-        let yuan = grouped(&unpaid);
+        let unpaid = &self.value.debt_yuan;
+        let yuan = grouped(unpaid);
         let is_enforced = self.pledge.status() == PledgeStatus::Enforcing;
         let list = List::by_turn(!self.is_bank());
         // The sentences name no creditor, because an insurer may have taken over the bank's claim.
@@ -263,8 +283,6 @@ impl OpenPledge {
             )
         });
         let may_default = due.is_some_and(|due| due + self.terms.cure_period_ms < self.now_ms);
-        let actions = [("release", self.is_bank()), ("default", self.is_bank() && may_default)];
-        let actions = actions.into_iter().filter(|(_, is_possible)| *is_possible);
-        item.due(due).with_actions(actions.map(|(verb, _)| self.action(verb)))
+        item.due(due).with_actions((self.is_bank() && may_default).then(|| self.action("default")))
     }
 }

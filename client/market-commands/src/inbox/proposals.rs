@@ -143,6 +143,7 @@ fn party(command: &Command) -> Option<Party> {
     let account = match command {
         Command::PledgeActivation(of) => return Some(Party::PledgorOf(of.pledge_id)),
         Command::PledgeEnforcement(of) => return Some(Party::PledgorOf(of.pledge_id)),
+        Command::AmendmentConfirmation(of) => return Some(Party::PledgorOf(of.pledge_id)),
         Command::CourtRelease(of) => return Some(Party::PledgorOf(of.pledge_id)),
         Command::MaxSecuredAmount(of) => return Some(Party::PledgorOf(of.pledge_id)),
         Command::FreezeOrder(of) => match of.target.as_ref()?.target.as_ref()? {
@@ -177,6 +178,7 @@ fn steps(command: &Command) -> Vec<Step> {
             vec![Step::Activation { pledge: of.pledge_id, version: of.version }]
         }
         Command::PledgeEnforcement(of) => vec![Step::Enforcement(of.pledge_id)],
+        Command::AmendmentConfirmation(of) => vec![Step::Amendment(of.pledge_id)],
         Command::CarryOverProcessing(of) => {
             of.application_ids.iter().copied().map(Step::CarryOver).collect()
         }

@@ -104,7 +104,7 @@ pub(super) async fn page_or_propose(
         Order::PartialRelease(it) => it.request_id.clear(),
         Order::DefaultDeclaration(it) | Order::ClaimCorrection(it) => it.request_id.clear(),
         Order::UndertakingEnd(it) => it.request_id.clear(),
-        Order::InsurerRemoval(_) => {}
+        Order::InsurerRemoval(_) | Order::PledgeAmendment(_) => {}
     }
     let order = BankOrder { bank_id: own::bank(None, global)?, order: Some(order) };
     propose_after_rejection(global, Command::BankOrder(order)).await
@@ -139,6 +139,7 @@ pub(crate) fn describe(order: &BankOrder) -> String {
             let (undertaking, account) = (it.undertaking_id, it.account_id);
             sentence!("end undertaking {undertaking} of account {account}")
         }
+        Some(Order::PledgeAmendment(it)) => super::loan_view::describe(it),
         Some(Order::InsurerRemoval(it)) => {
             sentence!("remove the insurer of pledge {}", it.pledge_id)
         }

@@ -1,15 +1,18 @@
 //! `pledge` and `freeze`: pledges of allowances to banks, and court freezes.
 
+mod amendment;
 pub(crate) mod bank_order;
 mod borrower;
+mod contract;
 mod filing;
 pub(crate) mod insurer;
+pub(crate) mod loan_view;
 mod officer;
 mod party;
 mod portfolio;
 pub(crate) mod products_view;
 mod reads;
-mod search;
+pub(crate) mod search;
 pub(crate) mod search_consent;
 mod story;
 pub(crate) mod story_view;
@@ -36,8 +39,19 @@ pub enum PledgeCommand {
     /// Offer allowances to a bank as collateral for a loan (firm).
     ///
     /// The allowances are locked immediately. The bank responds with `pledge accept` or `pledge
-    /// decline`. After it accepts, registry officers activate the pledge.
-    Propose(Box<party::Propose>),
+    /// decline`. After it accepts, registry officers activate the pledge. While it is in force, the
+    /// bank sees your freezes, restrictions, recalls and any coming shortfall.
+    Propose(Box<contract::Propose>),
+    /// Draft a loan contract that a firm can accept (bank).
+    ///
+    /// Nothing is locked until the firm runs `pledge accept-draft`. A new draft replaces your earlier
+    /// draft for the same firm.
+    Draft(Box<contract::Draft>),
+    /// Accept a bank's draft, which locks the collateral (firm).
+    ///
+    /// Registry officers then activate the pledge. While it is in force, the bank sees your freezes,
+    /// restrictions, recalls and any coming shortfall.
+    AcceptDraft(contract::AcceptDraft),
     /// Accept a firm's offer of a pledge (bank).
     ///
     /// The pledge takes effect once registry officers have activated it with `pledge activate`.
@@ -71,6 +85,37 @@ pub enum PledgeCommand {
     DeclineSubstitution(PledgeVersion),
     /// Withdraw your offer of substitute collateral (firm).
     TakeBackSubstitution(PledgeVersion),
+    /// Record that a firm has repaid a part of its loan (bank).
+    ///
+    /// It takes effect at once, and releases nothing. After a full repayment, use `pledge release
+    /// --all`.
+    Repay(amendment::Repay),
+    /// Propose a new debt, maturity, line or lender for a loan (firm, bank).
+    ///
+    /// The other party has 30 days to run `pledge accept-amendment`. The collateral stays pledged,
+    /// with its original date. A new amendment replaces a pending one.
+    Amend(Box<amendment::Amend>),
+    /// Propose to sell collateral and repay the loan without a default (firm, bank).
+    ///
+    /// After the other party has run `pledge accept-amendment`, the exchange has 30 days to settle
+    /// sales with `pledge sell`.
+    ProposeSale(amendment::ProposeSale),
+    /// Accept the pending amendment or sale of a pledge (firm, bank).
+    AcceptAmendment(amendment::Accept),
+    /// End a pending amendment, or else an agreed sale (firm, bank, registry).
+    DeclineAmendment(PledgeVersion),
+    /// Propose to confirm an amendment that needs officers (registry).
+    ///
+    /// An assignment, a higher maximum secured amount and an early default need this confirmation.
+    ///
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
+    ConfirmAmendment(officer::WithDocument),
+    /// Ask for a default for a cause in the contract (bank).
+    ///
+    /// It needs no margin call and no cure period. It takes effect when registry officers have
+    /// confirmed it with `pledge confirm-amendment`.
+    EarlyDefault(amendment::EarlyDefault),
     /// Declare that a loan is in default, with the evidence (bank).
     ///
     /// After a margin call, or after the loan falls due, the firm has the pledge's cure period to
@@ -95,7 +140,7 @@ pub enum PledgeCommand {
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
     Enforce(officer::WithDocument),
-    /// Settle a sale of collateral from an enforced pledge (exchange).
+    /// Settle an agreed or enforced sale of collateral (exchange).
     Sell(party::Sell),
     /// Pay out the proceeds of collateral sales to your bank (bank).
     TakeProceeds(party::TakeProceeds),
@@ -230,6 +275,19 @@ impl PledgeCommand {
             Self::Default(default) => return default.run(global).await,
             Self::CorrectClaim(claim) => return claim.correct(global).await,
             Self::Propose(propose) => return propose.run(global).await,
+            Self::Draft(draft) => return draft.run(global).await,
+            Self::AcceptDraft(draft) => return draft.run(global).await,
+            Self::Repay(repayment) => return repayment.run(global).await,
+            Self::Amend(amendment) => return amendment.run(global).await,
+            Self::ProposeSale(sale) => return sale.run(global).await,
+            Self::EarlyDefault(default) => return default.run(global).await,
+            Self::AcceptAmendment(accept) => return accept.run(global).await,
+            Self::DeclineAmendment(seen) => {
+                let reply = global.bank()?.decline_amendment(seen.request(global)).await?;
+                return Ok(stepped(&reply)
+                    .with_headline("ended: the loan's terms stay as they are".to_owned()));
+            }
+            Self::ConfirmAmendment(order) => return order.propose_confirmation(global).await,
             Self::Add(add) => return add.run(global).await,
             Self::Substitute(other) => return other.run(global).await,
             Self::Pay(pay) => return pay.run(global).await,

@@ -3,7 +3,9 @@
 use anyhow::Result;
 use clap::Args;
 use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{CourtRelease, PledgeActivation, PledgeEnforcement};
+use registry_client::proto::{
+    AmendmentConfirmation, CourtRelease, PledgeActivation, PledgeEnforcement,
+};
 use registry_command_context::global::Global;
 use registry_presentation::output::Page;
 
@@ -45,6 +47,12 @@ impl Activate {
 }
 
 impl WithDocument {
+    pub(super) async fn propose_confirmation(&self, global: &Global) -> Result<Page> {
+        let PledgeVersion { pledge: pledge_id, version } = self.seen;
+        let order = AmendmentConfirmation { pledge_id, version, document: self.document.clone() };
+        control::propose(global, Command::AmendmentConfirmation(order)).await
+    }
+
     pub(super) async fn propose_enforcement(&self, global: &Global) -> Result<Page> {
         let PledgeVersion { pledge: pledge_id, version } = self.seen;
         let document = self.document.clone();

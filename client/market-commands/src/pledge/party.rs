@@ -1,6 +1,6 @@
 //! The pledge commands of the pledgor, the pledgee and the exchange.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
@@ -8,14 +8,13 @@ use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     AddToPledgeRequest, DeclareDefaultRequest, OfferSubstitutionRequest, PayClaimRequest,
-    PledgeRequest, PledgeStatus, PledgeTerms, ProposePledgeRequest, ReleasePledgeRequest,
-    SellPledgedRequest, SubstitutionTerms, TakeProceedsRequest,
+    PledgeRequest, PledgeStatus, ReleasePledgeRequest, SellPledgedRequest, SubstitutionTerms,
+    TakeProceedsRequest,
 };
-use registry_command_context::account_arg::AccountArg;
 use registry_command_context::duration::{self, Period};
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
-use registry_command_context::{confirmation, files, notes, own};
+use registry_command_context::{confirmation, files, notes};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
@@ -32,93 +31,47 @@ use crate::holder::account::From;
 use crate::holder::order::{self, SecondPerson};
 use crate::settlement::day;
 
-/// The prices in a pledge contract: the reference price for valuing the collateral, and the warning
-/// and disposal thresholds.
-#[derive(Debug, Args)]
-pub(super) struct Lines {
-    /// Closing price at which the collateral is valued, in yuan per tonne. It must be the latest
-    /// settled closing price in `price list`, and at most ten days old.
-    #[arg(long)]
-    reference_price: String,
+/// The closing price at which a contract values its collateral.
+#[derive(Debug, Default, Args)]
+pub(super) struct Reference {
+    /// Closing price at which the collateral is valued, in yuan per tonne. Default: the last close.
+    #[arg(long, requires = "reference_date")]
+    reference_price: Option<String>,
     /// Day of the closing price in --reference-price, YYYY-MM-DD.
-    #[arg(long)]
-    reference_date: Day,
-    /// Warning line (警戒线), in yuan per tonne. If a settled closing price is below this line, the
-    /// firm gets a margin call.
-    #[arg(long)]
-    warning_price: String,
-    /// Disposal line (处置线): the price at which the contract allows the collateral to be sold, in
-    /// yuan per tonne.
-    ///
-    /// The registry only records this price, and it gives the bank no additional right here.
-    /// Declaring a default requires evidence and an expired cure period.
-    #[arg(long)]
-    disposal_price: String,
+    #[arg(long, requires = "reference_price")]
+    reference_date: Option<Day>,
 }
 
-/// The allowances offered as collateral, and the position from which they are taken.
+/// The price thresholds of a pledge contract.
+#[derive(Debug, Args)]
+pub(super) struct Lines {
+    /// Warning line (警戒线), in yuan per tonne. If the margin price is below this line, the firm
+    /// gets a margin call.
+    #[arg(long)]
+    pub(super) warning_price: String,
+    /// Disposal line (处置线), in yuan per tonne, if the contract has one.
+    ///
+    /// The registry only records this price. If the contract makes a fall below it a cause of
+    /// default, the bank uses `pledge early-default`.
+    #[arg(long, default_value = "0", hide_default_value = true)]
+    pub(super) disposal_price: String,
+}
+
+/// The allowances offered as collateral.
 #[derive(Debug, Args)]
 pub(super) struct Tonnes {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
-    instrument: String,
+    pub(super) instrument: String,
     /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
-    quantity: i64,
-    /// Position from which the collateral is taken.
-    #[arg(long, value_enum)]
-    from: From,
-    /// Time for the bank to accept, such as 12h or 2d. Default: 1 day. Maximum: 30 days.
+    pub(super) quantity: i64,
+    /// Time for the other party to accept, such as 12h or 2d. Default: 1 day. Maximum: 30 days.
     #[arg(long, value_name = "DURATION", value_parser = duration::positive, conflicts_with = "time_to_live_ms")]
     time_to_live: Option<Period>,
     /// The value of --time-to-live as a number of milliseconds.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     time_to_live_ms: i64,
-}
-
-#[derive(Debug, Args)]
-pub struct Propose {
-    /// Number of your own account. Default: the account in your TLS certificate.
-    #[arg(long)]
-    account: Option<AccountArg>,
-    /// Code of the bank that lends, three digits, as `bank list` shows it.
-    #[arg(long)]
-    bank: u32,
-    #[command(flatten)]
-    tonnes: Tonnes,
-    #[command(flatten)]
-    lines: Lines,
-    /// Reference of the loan contract.
-    ///
-    /// At most 200 letters or 66 Chinese characters.
-    #[arg(long)]
-    contract: String,
-    /// Amount of the loan, in yuan with at most two decimals.
-    #[arg(long, allow_hyphen_values = true)]
-    principal: String,
-    /// Day on which the loan is due, YYYY-MM-DD.
-    #[arg(long)]
-    maturity: Day,
-    /// Maximum loan-to-value ratio, in basis points: 5000 is 50%.
-    #[arg(long)]
-    loan_to_value_bp: u32,
-    /// Cure period: the time that the firm has to add collateral after a margin call, or to repay
-    /// after the loan is due, such as 3d. Maximum: 90 days.
-    #[arg(
-        long,
-        value_name = "DURATION",
-        conflicts_with = "cure_period_ms",
-        required_unless_present = "cure_period_ms"
-    )]
-    cure_period: Option<Period>,
-    /// The value of --cure-period as a number of milliseconds.
-    #[arg(long)]
-    cure_period_ms: Option<i64>,
-    /// Maximum secured amount, in yuan; the registry requires it.
-    #[arg(long, value_name = "YUAN", default_value = "", hide_default_value = true)]
-    max_secured: String,
-    #[command(flatten)]
-    second: SecondPerson,
 }
 
 #[derive(Debug, Args)]
@@ -153,6 +106,11 @@ pub struct Substitute {
     seen: PledgeVersion,
     #[command(flatten)]
     tonnes: Tonnes,
+    /// Position from which the collateral is taken.
+    #[arg(long, value_enum)]
+    from: From,
+    #[command(flatten)]
+    reference: Reference,
     #[command(flatten)]
     lines: Lines,
     #[command(flatten)]
@@ -207,36 +165,27 @@ pub struct TakeProceeds {
     amount: String,
 }
 
-impl Propose {
-    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let Self { tonnes, lines, .. } = self;
-        let request = ProposePledgeRequest {
-            request_id: self.second.request_id(global),
-            pledgor_account: own::account(self.account.as_ref(), global).await?,
-            pledgee_bank: self.bank,
-            instrument: tonnes.instrument.clone(),
-            quantity_tco2e: tonnes.quantity,
-            from: tonnes.from.to_proto(),
-            terms: Some(PledgeTerms {
-                contract: self.contract.clone(),
-                principal_yuan: self.principal.clone(),
-                maturity_date: self.maturity.to_string(),
-                reference_price_yuan: lines.reference_price.clone(),
-                reference_date: lines.reference_date.to_string(),
-                loan_to_value_bp: self.loan_to_value_bp,
-                warning_price_yuan: lines.warning_price.clone(),
-                disposal_price_yuan: lines.disposal_price.clone(),
-                cure_period_ms: duration::CURE_PERIOD
-                    .ms(self.cure_period, self.cure_period_ms.unwrap_or_default()),
-            }),
-            time_to_live_ms: duration::TIME_TO_LIVE.ms(tonnes.time_to_live, tonnes.time_to_live_ms),
-            max_secured_yuan: self.max_secured.clone(),
-        };
-        if self.second.propose {
-            return order::propose(global, request.pledgor_account, Order::Pledge(request)).await;
-        }
-        Ok(stepped(&global.firm()?.propose_pledge(request).await?))
+impl Reference {
+    pub(super) fn is_omitted(&self) -> bool {
+        self.reference_price.is_none()
     }
+
+    pub(super) fn price_and_date(&self) -> (String, String) {
+        let date = self.reference_date.as_deref().unwrap_or_default();
+        (self.reference_price.clone().unwrap_or_default(), date.to_owned())
+    }
+}
+
+impl Tonnes {
+    pub(super) fn time_to_live_ms(&self) -> i64 {
+        duration::TIME_TO_LIVE.ms(self.time_to_live, self.time_to_live_ms)
+    }
+}
+
+/// Returns the SHA-256 hash of a file of evidence.
+pub(super) fn hash_of(path: &Path) -> Result<Vec<u8>> {
+    let evidence = std::fs::read(path).with_context(|| say!("cannot read {}", path.display()))?;
+    Ok(Sha256::digest(evidence).to_vec())
 }
 
 impl Add {
@@ -282,6 +231,7 @@ impl Release {
 impl Substitute {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let Self { seen, tonnes, lines, .. } = self;
+        let (reference_price_yuan, reference_date) = self.reference.price_and_date();
         let request = OfferSubstitutionRequest {
             request_id: self.second.request_id(global),
             pledge_id: seen.pledge,
@@ -289,14 +239,14 @@ impl Substitute {
             offer: Some(SubstitutionTerms {
                 instrument: tonnes.instrument.clone(),
                 quantity_tco2e: tonnes.quantity,
-                from: tonnes.from.to_proto(),
-                reference_price_yuan: lines.reference_price.clone(),
-                reference_date: lines.reference_date.to_string(),
+                from: self.from.to_proto(),
+                reference_price_yuan,
+                reference_date,
                 warning_price_yuan: lines.warning_price.clone(),
                 disposal_price_yuan: lines.disposal_price.clone(),
-                time_to_live_ms: duration::TIME_TO_LIVE
-                    .ms(tonnes.time_to_live, tonnes.time_to_live_ms),
+                time_to_live_ms: tonnes.time_to_live_ms(),
             }),
+            at_last_close: self.reference.is_omitted(),
         };
         if self.second.propose {
             return order::propose_own(global, Order::Substitution(request)).await;
@@ -351,8 +301,7 @@ impl Default {
         global: &Global,
         step: ClaimStep,
     ) -> Result<DeclareDefaultRequest> {
-        let evidence = std::fs::read(&self.evidence)
-            .with_context(|| say!("cannot read {}", self.evidence.display()))?;
+        let evidence_sha256 = hash_of(&self.evidence)?.into();
         let review = effect::review_claim(global, self.seen.pledge, &self.claim, step).await;
         if confirmation::is_asked(global) {
             let (mut effects, warning) = review?;
@@ -367,7 +316,7 @@ impl Default {
             pledge_id: self.seen.pledge,
             version: self.seen.version,
             claim_yuan: self.claim.clone(),
-            evidence_sha256: Sha256::digest(evidence).to_vec().into(),
+            evidence_sha256,
         })
     }
 }

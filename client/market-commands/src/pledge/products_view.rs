@@ -1,9 +1,10 @@
 //! Reduction measures, undertakings to pledge and insured pledges, with their legal notices.
 
-use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
-use registry_client::proto::{InsuredPledge, Pledge, PledgeStatus, RecordedMeasure, Undertaking};
+use registry_client::proto::{
+    InsuredPledge, PledgeStatus, PledgeWithValue, RecordedMeasure, Undertaking,
+};
 use registry_presentation::output::Record;
 use registry_presentation::views::message::columns;
 
@@ -58,15 +59,10 @@ pub(crate) fn undertaking(open: &Undertaking) -> Record {
 }
 
 /// Returns the unpaid part of the claim in yuan, if the pledge is in default.
-pub(crate) fn outstanding_yuan(pledge: &Pledge) -> Option<String> {
-    if !matches!(pledge.status(), PledgeStatus::Defaulted | PledgeStatus::Enforcing) {
-        return None;
-    }
-    let received = match pledge.proceeds_yuan.as_str() {
-        "" => 0,
-        yuan => parse_fen(yuan).ok()?,
-    };
-    parse_fen(&pledge.claim_yuan).ok()?.checked_sub(received).map(format_fen)
+pub(crate) fn outstanding_yuan(found: &PledgeWithValue) -> Option<String> {
+    let status = found.pledge.as_ref()?.status();
+    let is_in_default = matches!(status, PledgeStatus::Defaulted | PledgeStatus::Enforcing);
+    Some(found.value.as_ref().filter(|_| is_in_default)?.debt_yuan.clone())
 }
 
 pub(crate) fn insured_pledge(insured: &InsuredPledge) -> Record {
@@ -79,28 +75,12 @@ pub(crate) fn insured_pledge(insured: &InsuredPledge) -> Record {
         "paid_yuan",
     ];
     let found = insured.pledge.clone().unwrap_or_default();
+    let outstanding = outstanding_yuan(&found).unwrap_or_default();
     let of = found.pledge.unwrap_or_default();
     view::pledge(&of, found.value.as_ref())
-        .with("outstanding_yuan", outstanding_yuan(&of).unwrap_or_default())
+        .with("outstanding_yuan", outstanding)
         .with("paid_yuan", insured.paid_yuan.as_str())
         .with("insurance_policy", insured.insurance_policy.as_str())
         .and(view::terms(&of.terms.unwrap_or_default()))
         .narrowed_to(&NARROW)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_claim_is_outstanding_only_during_a_default() {
-        let outstanding = |status: PledgeStatus, proceeds: &str| {
-            let (claim_yuan, proceeds_yuan) = ("9000.00".to_owned(), proceeds.to_owned());
-            let status = status.into();
-            outstanding_yuan(&Pledge { status, claim_yuan, proceeds_yuan, ..Default::default() })
-        };
-        assert_eq!(outstanding(PledgeStatus::Defaulted, "").as_deref(), Some("9000.00"));
-        assert_eq!(outstanding(PledgeStatus::Enforcing, "1200.50").as_deref(), Some("7799.50"));
-        assert_eq!(outstanding(PledgeStatus::Released, "1200.50"), None);
-    }
 }

@@ -15,7 +15,7 @@ use registry_command_context::{notes, own};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::{next, stamp};
 
-use super::{filing, view};
+use super::{filing, loan_view, view};
 use crate::query::feed::{self, OnReply};
 
 /// The number of a pledge, given as a positional argument or with `--pledge`.
@@ -147,7 +147,14 @@ impl Verify {
                 .note("the lender is shown only with the pledge's verification code".to_owned()),
             _ => page.one(record),
         };
-        let page = page.one(view::terms(&found.terms.unwrap_or_default()));
+        let value = reply.value.as_ref();
+        let loan_notes = loan_view::notes(&found, value);
+        let loan = loan_view::debt(value)
+            .with_detail("loan_notes", loan_notes.clone())
+            .followed_by(loan_view::details(&found, value));
+        let page =
+            page.one(view::terms(&found.terms.clone().unwrap_or_default()).followed_by(loan));
+        let page = loan_notes.into_iter().fold(page, Page::note);
         let page = match reply.value.as_ref().and_then(|value| value.cover.as_ref()) {
             Some(cover) => {
                 let price =
@@ -198,9 +205,17 @@ impl List {
                 .with_detail("contract_quantity_tco2e", of.contract_quantity_tco2e.to_string())
                 .with_detail("margin_price_yuan", margin_price.to_owned())
                 .followed_by(view::cover(found.value.as_ref()).narrowed_to(&[]))
+                .followed_by(loan_view::debt(found.value.as_ref()).narrowed_to(&[]))
+                .followed_by(loan_view::details(&of, found.value.as_ref()))
         };
-        Ok(Page::default()
-            .list("pledges", &reply.pledges, shown)
+        let mut page = Page::default().list("pledges", &reply.pledges, shown);
+        if !reply.drafts.is_empty() {
+            page = page.list("drafts", &reply.drafts, loan_view::draft);
+        }
+        if !reply.assignments.is_empty() {
+            page = page.list("assignments", &reply.assignments, shown);
+        }
+        Ok(page
             .one(next("next_after_pledge_id", reply.next_after_pledge_id))
             .stamp(stamp(reply.stamp)))
     }

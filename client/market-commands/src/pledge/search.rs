@@ -39,7 +39,7 @@ pub struct Code {
     pledge: u64,
 }
 
-pub(super) fn client(global: &Global) -> Result<PledgeSearchClient> {
+pub(crate) fn client(global: &Global) -> Result<PledgeSearchClient> {
     Ok(PledgeSearchClient::new(global.connector()?))
 }
 

@@ -62,6 +62,7 @@ async fn maker(
 ) -> Result<Option<String>, ClientError> {
     let by_two = match &event.what {
         Some(What::PledgeReleased(of)) => !of.document.is_empty(),
+        Some(What::PledgeAmended(of)) => !of.confirmation.is_empty(),
         Some(
             What::PledgeActivated(_)
             | What::PledgeEnforcing(_)

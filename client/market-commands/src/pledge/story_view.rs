@@ -1,13 +1,17 @@
 //! The history of a pledge in sentences: the actor and the effect of each event.
 
 use registry_client::proto::event::What;
-use registry_client::proto::{Event, PledgeProposed, PledgeReleased, SubstitutionOffered};
+use registry_client::proto::{
+    Amendment, Event, PledgeProposed, PledgeReleased, SubstitutionOffered,
+};
 use registry_presentation::language::say;
 use registry_presentation::output::Record;
 use registry_presentation::say;
 use registry_presentation::views::event;
 use registry_presentation::words::{grouped, moment};
 use serde_json::Value;
+
+use super::loan_view;
 
 /// Returns the line for one event. For a maker-checker operation, `maker` is the proposing officer,
 /// if known, and the event's actor is the checker.
@@ -24,6 +28,12 @@ pub(crate) fn step(found: &Event, maker: Option<&str>) -> Record {
         .with_detail("log_index", found.log_index)
         .with_detail("content", Value::Object(content))
         .with_text(format!("{time}  {actor}  {}", say(&told)));
+    let amendment = match &found.what {
+        Some(What::AmendmentProposed(of)) => of.amendment.as_ref(),
+        Some(What::PledgeAmended(of)) => of.amendment.as_ref(),
+        _ => None,
+    };
+    let record = amendment.into_iter().flat_map(loan_view::changes).fold(record, Record::with_text);
     match maker {
         Some(maker) => record.with_text(say!("proposed by {maker}, approved by {actor}")),
         None => record,
@@ -51,6 +61,9 @@ fn sentence(what: &What) -> String {
         What::PledgeActivated(of) => {
             say!("in force in both cities (filing reference {})", of.filing_reference)
         }
+        What::AmendedPledgeCertified(_) => {
+            "a proof certificate of the pledge's status and history was issued".to_owned()
+        }
         What::PledgeCertificateIssued(_) => {
             "a proof certificate of the pledge's status and effective time was issued".to_owned()
         }
@@ -65,14 +78,14 @@ fn sentence(what: &What) -> String {
         What::PledgeAdded(of) => say!("{} t more were pledged", grouped(of.quantity_tco2e)),
         What::PledgeReleased(of) => released(of),
         What::MarginCalled(of) => say!(
-            "margin call: the closing price on {} was {} yuan, below the warning line; more \
+            "margin call: the margin price on {} was {} yuan, so the collateral is worth too little; more \
              collateral is due by {}",
             of.date,
             of.price_yuan,
             moment(of.cure_deadline_ms)
         ),
         What::MarginCured(of) => say!(
-            "the margin call is over: the closing price on {} was {} yuan, so the collateral is \
+            "the margin call is over: the margin price on {} was {} yuan, so the collateral is \
              sufficient again",
             of.date,
             of.price_yuan
@@ -122,8 +135,24 @@ fn sentence(what: &What) -> String {
         ),
         What::FreezeExpired(of) => say!("freeze {} expired", of.freeze_id),
         What::FreezeLifted(of) => say!("freeze {} was lifted ({})", of.freeze_id, of.document),
-        other => of_insurer(other).unwrap_or_else(unknown),
+        other => of_insurer(other).or_else(|| of_amendment(other)).unwrap_or_else(unknown),
     }
+}
+
+/// Returns the sentence of an event about an amendment, or `None` for any other event.
+fn of_amendment(what: &What) -> Option<String> {
+    let document = |of: &Option<Amendment>| of.clone().unwrap_or_default().document;
+    Some(match what {
+        What::AmendmentProposed(of) => {
+            say!("agreed to an amendment, which is not in effect yet ({})", document(&of.amendment))
+        }
+        What::PledgeAmended(of) => say!("the loan was amended ({})", document(&of.amendment)),
+        What::AmendmentDeclined(_) => {
+            "the pending amendment or the agreed sale was ended".to_owned()
+        }
+        What::DraftAccepted(_) => "the firm accepted the bank's draft".to_owned(),
+        _ => return None,
+    })
 }
 
 /// Returns the sentence of an event about the pledge's insurer, or `None` for any other event.

@@ -26,6 +26,7 @@ pub(crate) fn concerns_pledge(command: &Command) -> bool {
         Command::BankOrder(_)
         | Command::PledgeActivation(_)
         | Command::PledgeEnforcement(_)
+        | Command::AmendmentConfirmation(_)
         | Command::CourtRelease(_) => true,
         Command::FreezeOrder(order) => {
             matches!(
@@ -40,6 +41,8 @@ pub(crate) fn concerns_pledge(command: &Command) -> bool {
                     | Order::PledgeAddition(_)
                     | Order::Substitution(_)
                     | Order::ClaimPayment(_)
+                    | Order::PledgeAmendment(_)
+                    | Order::DraftAcceptance(_)
             )
         ),
         _ => false,

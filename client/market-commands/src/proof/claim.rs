@@ -138,9 +138,9 @@ impl Claim {
     pub(super) fn of(event: &Event, origin: &str) -> Option<Self> {
         event.salt?;
         let claim = match &event.what {
-            What::PledgeCertified { .. } | What::PledgeCertificateIssued { .. } => {
-                of_pledge(&event.what)
-            }
+            What::PledgeCertified { .. }
+            | What::PledgeCertificateIssued { .. }
+            | What::AmendedPledgeCertified { .. } => of_pledge(&event.what),
             What::EncumbrancesCertified { report } => {
                 Some(encumbrances::of_report(report, &event.actor))
             }
@@ -248,6 +248,20 @@ fn of_pledge(what: &What) -> Option<Claim> {
         pledgor_name,
         pledgee_name,
         ..
+    }
+    | What::AmendedPledgeCertified {
+        parties,
+        version,
+        state,
+        instrument,
+        tonnes,
+        stays,
+        filing_reference,
+        activated_log_index,
+        pledgor_uscc,
+        pledgor_name,
+        pledgee_name,
+        ..
     }) = what
     else {
         return None;
@@ -256,6 +270,17 @@ fn of_pledge(what: &What) -> Option<Claim> {
         What::PledgeCertificateIssued { activated_at_ms, issuer, .. } => {
             Record::default().with("activated_at_ms", *activated_at_ms).and(issuing_body(issuer))
         }
+        What::AmendedPledgeCertified {
+            activated_at_ms,
+            issuer,
+            amendment_count,
+            amended_at_ms,
+            ..
+        } => Record::default()
+            .with("activated_at_ms", *activated_at_ms)
+            .and(issuing_body(issuer))
+            .with("amendment_count", *amendment_count)
+            .with("amended_at_ms", *amended_at_ms),
         _ => Record::default(),
     };
     let is_recognised = (PledgeState::Active..=PledgeState::Enforcing).contains(state);
@@ -276,7 +301,16 @@ fn of_pledge(what: &What) -> Option<Claim> {
         .with("version", *version)
         .with("activated_log_index", *activated_log_index);
     let wording = if is_recognised { PLEDGE } else { PLEDGE_NOT_IN_FORCE };
-    Some(wording.claim(record, Vec::new()))
+    let former = |(name, at_ms): &(String, i64)| {
+        Record::default().with("pledgee_name", name.as_str()).with("assigned_at_ms", *at_ms)
+    };
+    let lists = match what {
+        What::AmendedPledgeCertified { former_pledgees, .. } if !former_pledgees.is_empty() => {
+            vec![("former_pledgees", former_pledgees.iter().map(former).collect())]
+        }
+        _ => Vec::new(),
+    };
+    Some(wording.claim(record, lists))
 }
 
 fn of_year(what: &What) -> Option<Claim> {

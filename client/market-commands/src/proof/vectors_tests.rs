@@ -180,10 +180,33 @@ pub(super) fn dated_pledge(state: PledgeState, issuer: &str) -> Event {
     })
 }
 
+fn amended_pledge(former_pledgees: Vec<(String, i64)>) -> Event {
+    event(What::AmendedPledgeCertified {
+        parties: PledgeParties { pledge: 17, pledgor: 3_768, pledgee: 105 },
+        version: 9,
+        state: PledgeState::Active,
+        instrument: instrument("CEA-2021"),
+        tonnes: 120_000,
+        stays: 0,
+        filing_reference: "0734216800".to_owned(),
+        activated_log_index: 57,
+        pledgor_uscc: "91310000MA1K00001X".to_owned(),
+        pledgor_name: "沪江电力有限公司".to_owned(),
+        pledgee_name: "建设银行".to_owned(),
+        activated_at_ms: ISSUED_AT_MS - 86_400_000,
+        issuer: "示例登记机构".to_owned(),
+        amendment_count: 2,
+        amended_at_ms: ISSUED_AT_MS - 1_000,
+        former_pledgees,
+    })
+}
+
 /// Returns the kinds of certificate that name their issuing body.
 fn with_issuers() -> Vec<Vector> {
     let events = [
         ("dated pledge", dated_pledge(PledgeState::Active, "示例登记机构")),
+        ("amended pledge", amended_pledge(Vec::new())),
+        ("assigned pledge", amended_pledge(vec![("工商银行".to_owned(), ISSUED_AT_MS - 1_000)])),
         ("dated offer", dated_pledge(PledgeState::Proposed, "")),
         ("hostile issuer", dated_pledge(PledgeState::Released, HOSTILE)),
         ("search without holdings", search(|it| it.instruments.clear())),

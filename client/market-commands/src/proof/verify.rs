@@ -142,6 +142,7 @@ impl Verify {
             event.what,
             What::PledgeCertified { .. }
                 | What::PledgeCertificateIssued { .. }
+                | What::AmendedPledgeCertified { .. }
                 | What::EncumbrancesCertified { .. }
         );
         let default = shows_current_state.then_some(CURRENT_STATE_MAX_AGE_MS);

@@ -160,6 +160,7 @@ fn pledge_offer(account: u64, bank: u32, label: &str, close_date: Date) -> Propo
     let value_fen = PLEDGED_TCO2E * PRICE_FEN;
     ProposePledgeRequest {
         request_id: String::new(),
+        at_last_close: false,
         pledgor_account: account,
         pledgee_bank: bank,
         instrument: DEFAULT_INSTRUMENT.to_owned(),

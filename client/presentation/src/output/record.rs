@@ -153,7 +153,7 @@ impl Record {
     }
 
     /// Adds a value that appears only in JSON and CSV.
-    pub fn with_detail(mut self, key: &'static str, value: impl Into<Value>) -> Self {
+    pub fn with_detail(mut self, key: impl Into<Key>, value: impl Into<Value>) -> Self {
         self.details.push((key.into(), value.into()));
         self
     }

@@ -23,6 +23,8 @@ OPERATION_NUMBERS = {
     "PledgeService/ReleaseWholePledge": 63,
     "PledgeService/ReleasePartOfPledge": 64,
     "PledgeService/CorrectClaim": 65,
+    "PledgeService/AmendPledge": 66,
+    "PledgeService/DraftPledge": 68,
     "EmissionsService/DeclareEmissions": 160,
 }
 """The calls that are signed, with the numbers that their signatures cover."""

@@ -19,6 +19,7 @@ fn can_be_ordered(command: &Command) -> bool {
         Command::Pledge(
             PledgeCommand::Release { .. }
                 | PledgeCommand::Default { .. }
+                | PledgeCommand::Amend { .. }
                 | PledgeCommand::CorrectClaim { .. }
                 | PledgeCommand::AcceptSubstitution { .. }
         ) | Command::PledgeProduct(

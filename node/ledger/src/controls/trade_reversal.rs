@@ -95,7 +95,7 @@ impl Ledger {
             minus(amount, share)?,
             loans.locked_proceeds,
         )?);
-        postings.extend(sale.map(|sale| self.check_sale_reversal(sale, &trade)).transpose()?);
+        postings.extend(sale.map(|sale| self.check_sale_reversal(date, sale, &trade)).transpose()?);
         postings.push(cash_credit_posting(buyer, buyer_bank, CashPosition::Available, amount));
         if buyer_bank != seller_bank {
             postings.push(into_control_account(seller_bank, CashControl::Interbank, amount));

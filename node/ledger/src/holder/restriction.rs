@@ -69,7 +69,7 @@ impl Ledger {
         Ok(Receipt::Account(account))
     }
 
-    pub(super) fn restrictions(&self, account: AccountId) -> &[Restriction] {
+    pub(crate) fn restrictions(&self, account: AccountId) -> &[Restriction] {
         self.holder(account).map_or(&[], |holder| &holder.restrictions)
     }
 

@@ -42,9 +42,13 @@ impl Ledger {
         Ok(())
     }
 
-    /// Checks that a pledgee's claim does not exceed the pledge's maximum secured amount. If the
+    /// Checks that a pledgee's claim is positive and does not exceed the pledge's maximum secured amount. If the
     /// pledge has no maximum, the claim is capped at twice the principal.
     pub(super) fn check_claim(&self, pledge: &Pledge, claim: Fen) -> Result<(), Rejection> {
+        if claim.0 <= 0 {
+            let message = messages::claim_not_positive(claim);
+            return Err(Rejection::new(Reason::NotPositive, "claim_yuan", message));
+        }
         #[cfg(feature = "planted")]
         if crate::planted::is_disabled(crate::planted::Fix::ClaimHasCeiling) {
             return Ok(());
@@ -90,7 +94,7 @@ impl Ledger {
     }
 }
 
-fn check_ceiling(ceiling: Fen, principal: Fen) -> Result<(), Rejection> {
+pub(super) fn check_ceiling(ceiling: Fen, principal: Fen) -> Result<(), Rejection> {
     if ceiling >= principal {
         return Ok(());
     }

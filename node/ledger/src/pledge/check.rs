@@ -15,7 +15,7 @@ use crate::types::{AccountId, PledgeId};
 pub(super) const FIELD: &str = "pledge_id";
 
 /// Checks that the actor is the party with this role and id.
-fn require_party(actor: &str, role: &str, id: u32) -> Result<(), Rejection> {
+pub(super) fn require_party(actor: &str, role: &str, id: u32) -> Result<(), Rejection> {
     if institution(actor) == format!("{role}/{id}") {
         return Ok(());
     }

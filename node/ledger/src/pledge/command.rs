@@ -1,6 +1,6 @@
 //! Commands about pledges.
 
-use super::PledgeState;
+use super::{AmendmentStep, PledgeState};
 use crate::correction::Correction;
 use crate::entry::Entry;
 use crate::facts::{Commitment, Facts};
@@ -144,6 +144,16 @@ pub enum PledgeCommand {
         /// The amount, which must be positive.
         amount: Fen,
     },
+    /// The firm, its lender or an assignee proposes or accepts a change of the loan's terms.
+    Amend { pledge: PledgeId, version: u32, step: AmendmentStep },
+    /// A party or an officer ends the pending amendment, or else the agreed sale.
+    DeclineAmendment { pledge: PledgeId, version: u32 },
+    /// Confirms an amendment that changes the filing, or an early default. Needs a checker.
+    ConfirmAmendment { pledge: PledgeId, version: u32, document: String },
+    /// A bank drafts a contract for a firm. The offer's position is not used.
+    Draft(Box<PledgeOffer>),
+    /// A firm accepts the draft with this number, and gives the collateral from this position.
+    AcceptDraft { account: AccountId, bank: BankId, draft: u64, from: FreePosition },
 }
 
 impl PledgeCommand {
@@ -174,11 +184,25 @@ impl PledgeCommand {
                 Facts::limited(Commitment::money(it.pledgor, *amount))
                     .requests(payment.of_money(it.pledgee, *amount))
             }),
-            Self::Propose(_) => Facts::OTHER_PARTY,
+            // A firm's agreement commits the whole collateral again.
+            Self::Amend { pledge, .. } => own(pledge)
+                .map_or(Facts::ONE_PERSON, |it| {
+                    Facts::limited(Commitment::tonnes(it.pledgor, it.quantity))
+                })
+                .checked_by_rule(&[Purpose::PledgeAcceptance]),
+            Self::AcceptDraft { account, bank, from, .. } if is_of_firm(actor, *account) => {
+                match ledger.pledge.drafts.get(&(*account, *bank)) {
+                    Some(draft) => offers(*account, draft.instrument, *from, draft.quantity),
+                    None => Facts::limited(Commitment::tonnes(*account, Quantity(0))),
+                }
+            }
+            Self::Propose(_) | Self::AcceptDraft { .. } => Facts::OTHER_PARTY,
             Self::Accept { .. } | Self::AcceptSubstitution { .. } => {
                 Facts::ONE_PERSON.checked_by_rule(&[Purpose::PledgeAcceptance])
             }
-            Self::Activate { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::PledgeAcceptance]),
+            Self::Activate { .. } | Self::ConfirmAmendment { .. } => {
+                Facts::CHECKER.checked_by_rule(&[Purpose::PledgeAcceptance])
+            }
             Self::ReleaseByCourt { .. } | Self::Enforce { .. } => Facts::CHECKER,
             Self::Sell { .. } => Facts::ONE_PERSON.checked_by_rule(&[
                 Purpose::TradeAcceptance,
@@ -191,22 +215,28 @@ impl PledgeCommand {
             | Self::DeclineSubstitution { .. }
             | Self::Default { .. }
             | Self::CorrectClaim { .. }
+            | Self::DeclineAmendment { .. }
+            | Self::Draft(_)
             | Self::TakeProceeds { .. } => Facts::ONE_PERSON,
         }
     }
 
     pub(crate) fn correction(&self) -> Correction {
         match self {
-            Self::Propose(_) => Correction::UndoneBy("DeclinePledge"),
+            Self::Propose(_) | Self::AcceptDraft { .. } => Correction::UndoneBy("DeclinePledge"),
             Self::Decline { .. } => Correction::UndoneBy("ProposePledge"),
             Self::Add { .. } => Correction::UndoneBy("ReleasePledge"),
             Self::Substitute { .. } => Correction::UndoneBy("DeclineSubstitution"),
             Self::DeclineSubstitution { .. } => Correction::UndoneBy("OfferSubstitution"),
             Self::Default { .. } => Correction::UndoneBy("ReleasePledge"),
             Self::CorrectClaim { .. } => Correction::UndoneBy("CorrectClaim"),
-            Self::Accept { .. } | Self::Activate { .. } | Self::Enforce { .. } => {
-                Correction::MovesNoValue
-            }
+            Self::Accept { .. }
+            | Self::Activate { .. }
+            | Self::Enforce { .. }
+            | Self::Amend { .. }
+            | Self::DeclineAmendment { .. }
+            | Self::ConfirmAmendment { .. }
+            | Self::Draft(_) => Correction::MovesNoValue,
             Self::Release { .. } | Self::AcceptSubstitution { .. } => Correction::FREES_COLLATERAL,
             Self::ReleaseByCourt { .. } => Correction::COURT_ORDER,
             Self::Sell { .. } => Correction::TradeReversal,
@@ -310,6 +340,19 @@ impl Ledger {
                 self.pay_claim(actor, *pledge, *version, *amount)
             }
             PledgeCommand::TakeProceeds { bank, amount } => self.take_proceeds(*bank, *amount),
+            PledgeCommand::Amend { pledge, version, step } => {
+                self.amend_pledge(actor, *pledge, *version, step)
+            }
+            PledgeCommand::DeclineAmendment { pledge, version } => {
+                self.decline_amendment(actor, *pledge, *version)
+            }
+            PledgeCommand::ConfirmAmendment { pledge, version, document } => {
+                self.confirm_amendment(*pledge, *version, document)
+            }
+            PledgeCommand::Draft(offer) => self.draft_pledge(actor, offer, entry.log_index),
+            PledgeCommand::AcceptDraft { account, bank, draft, from } => {
+                self.accept_draft(actor, (*account, *bank), *draft, *from)
+            }
         }
     }
 }

@@ -3,7 +3,7 @@
 use crate::calendar::{beijing_day_number, day_number};
 use crate::instrument::Instrument;
 use crate::ledger::Ledger;
-use crate::pledge::state::{Pledge, PledgeState, PledgeTerms};
+use crate::pledge::state::{Pledge, PledgeTerms, RUNNING};
 use crate::replay::OldRule;
 use crate::types::{Date, DayState, Fen, PledgeId, Price, Quantity};
 
@@ -29,7 +29,7 @@ pub struct PledgeView {
     pub loan_to_value_bp: Option<u32>,
     /// The maximum secured amount, if the pledge has one.
     pub ceiling: Option<Fen>,
-    /// The cover of a pledge that is active or has a margin call.
+    /// The cover of an offer, or of a pledge that is active or has a margin call.
     pub cover: Option<PledgeCover>,
 }
 
@@ -71,7 +71,7 @@ impl Ledger {
     }
 
     pub(super) fn pledge_cover(&self, pledge: &Pledge) -> Option<PledgeCover> {
-        if !matches!(pledge.state, PledgeState::Active | PledgeState::MarginCall) {
+        if !RUNNING.contains(&pledge.state) && !pledge.state.is_offer() {
             return None;
         }
         let known = self.all_instruments().get(&pledge.instrument)?;
@@ -84,7 +84,8 @@ impl Ledger {
             i128::from(known.last_close.0).saturating_mul(pledge.terms.loan_to_value_bp.into());
         let spare =
             i128::from(pledge.quantity.0).saturating_sub(divide_up(lent, per_tonne)?).max(0);
-        let may_release = pledge.stays == 0 && self.has_fresh_close(known);
+        let may_release =
+            !pledge.state.is_offer() && pledge.stays == 0 && self.has_fresh_close(known);
         Some(PledgeCover {
             price,
             price_date,

@@ -12,7 +12,7 @@ use crate::ledger::Ledger;
 use crate::pledge::check::{FIELD, require_no_stay, require_pledgee, require_state};
 use crate::pledge::record;
 use crate::pledge::sale_reversal::CollateralSale;
-use crate::pledge::state::{Pledge, PledgeState};
+use crate::pledge::state::{Pledge, PledgeRef, PledgeState, RUNNING};
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
@@ -31,14 +31,9 @@ impl Ledger {
         evidence_sha256: [u8; 32],
     ) -> Result<Receipt, Rejection> {
         require_pledgee(actor, &*self.known_pledge(id)?)?;
-        let needed = [PledgeState::Active, PledgeState::MarginCall];
         // Accept the command even if the pledge has changed since `version`. Otherwise the pledgor
         // could delay a default indefinitely by changing the pledge.
-        let pledge = &*self.pledge_at_or_after_version(id, version, &needed)?;
-        if claim.0 <= 0 {
-            let message = messages::claim_not_positive(claim);
-            return Err(Rejection::new(Reason::NotPositive, "claim_yuan", message));
-        }
+        let pledge = &*self.pledge_at_or_after_version(id, version, &RUNNING)?;
         self.check_claim(pledge, claim)?;
         let over = cure_period_end(pledge);
         if self.now() < over {
@@ -59,16 +54,24 @@ impl Ledger {
             let message = messages::close_not_confirmed(date);
             return Err(Rejection::new(Reason::CurePeriodOpen, FIELD, message));
         }
-        let pledge = pledge.to_ref();
 
-        self.end_substitution(id);
-        self.change_pledge(id, |pledge| {
+        self.enter_default(pledge.to_ref(), claim, evidence_sha256);
+        self.pledge_receipt(id)
+    }
+
+    pub(super) fn enter_default(
+        &mut self,
+        pledge: PledgeRef,
+        claim: Fen,
+        evidence_sha256: [u8; 32],
+    ) {
+        self.end_substitution(pledge.id);
+        self.change_pledge(pledge.id, |pledge| {
             pledge.state = PledgeState::Defaulted;
             pledge.cure_deadline = None;
             pledge.claim = claim;
         });
         self.record(PledgeEvent::PledgeDefaulted { pledge, claim, evidence_sha256 }, Vec::new());
-        self.pledge_receipt(id)
     }
 
     /// Allows the collateral to be sold, on the decision of two officers.
@@ -95,8 +98,8 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// Sells collateral in one trade of the open day. The trade is delivered immediately, and the
-    /// pledgee is paid first.
+    /// Sells collateral in one trade of the open day, under enforcement or as an agreed sale. The
+    /// trade is delivered immediately, and the pledgee is paid first.
     pub(super) fn sell_pledged(
         &mut self,
         id: PledgeId,
@@ -105,13 +108,17 @@ impl Ledger {
         log_index: u64,
     ) -> Result<Receipt, Rejection> {
         let pledge = &*self.known_pledge(id)?;
-        require_state(pledge, &[PledgeState::Enforcing])?;
+        let agreed = pledge.loan.sale.filter(|(_, ends)| self.now() < *ends).map(|(sale, _)| sale);
+        if agreed.is_none() {
+            require_state(pledge, &[PledgeState::Enforcing])?;
+        }
         require_no_stay(pledge)?;
         check_sale(pledge, trade)?;
+        agreed.map_or(Ok(()), |sale| self.check_agreed_sale(pledge, sale, trade))?;
         let checked = self.check_single(date, trade, trade.quantity, log_index)?;
         self.check_lowest_price(date, trade)?;
         let amount = trade.amount().ok_or_else(|| overflow("trade.quantity_tco2e"))?;
-        let due = minus(pledge.claim, pledge.proceeds)?;
+        let (due, contract_quantity) = (pledge.debt(), pledge.contract_quantity);
         let share = amount.min(due);
         let left = pledge.quantity.checked_sub(trade.quantity);
         let left = left.ok_or_else(|| overflow("trade.quantity_tco2e"))?;
@@ -139,9 +146,12 @@ impl Ledger {
         }
         self.change_pledge(id, |pledge| {
             pledge.quantity = if done { Quantity(0) } else { left };
-            pledge.proceeds = proceeds;
             if done {
-                pledge.state = PledgeState::Disposed;
+                (pledge.state, pledge.cure_deadline) = (PledgeState::Disposed, None);
+            }
+            match agreed {
+                Some(_) => pledge.repay_from_sale(trade.quantity, share),
+                None => pledge.proceeds = proceeds,
             }
         });
         self.record(
@@ -154,6 +164,12 @@ impl Ledger {
             let sale =
                 CollateralSale { pledge: id, share, insurer: self.claim_holder(id), released };
             self.put(record::CollateralSale(date, trade.number.0), sale);
+        }
+        if agreed.is_some() {
+            let removed =
+                contract_quantity.0.saturating_sub(self.known_pledge(id)?.contract_quantity.0);
+            self.put(record::AgreedSale(date, trade.number.0), Quantity(removed));
+            self.watch_pledge_now(id);
         }
         Ok(receipt)
     }
@@ -238,7 +254,7 @@ fn check_sale(pledge: &Pledge, trade: &Trade) -> Result<(), Rejection> {
         let message = messages::of_other_instrument(pledge.id.0, pledge.instrument);
         return refuse(Reason::WrongInstrument, "instrument", message);
     }
-    let due = minus(pledge.claim, pledge.proceeds)?;
+    let due = pledge.debt();
     let one_less = i128::from(trade.quantity.0).saturating_sub(1);
     let enough = one_less.saturating_mul(trade.price.0.into()) >= i128::from(due.0);
     if trade.quantity > pledge.quantity || (enough && trade.quantity.0 > 1) {

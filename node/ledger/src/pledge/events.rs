@@ -1,6 +1,8 @@
 //! The events of the topic `pledge`, and the subjects under which they are indexed.
 
-use super::{PledgeRef, PledgeTerms, Substitution, UndertakingTerms};
+use super::{
+    Amendment, LoanParty, PledgeDraft, PledgeRef, PledgeTerms, Substitution, UndertakingTerms,
+};
 use crate::journal::{Subject, topic_events};
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
@@ -198,7 +200,7 @@ topic_events! {
         insurer: AccountId,
         amount: Fen,
     }
-    /// A sale of collateral was reversed, and the pledge is under enforcement again.
+    /// A sale of collateral was reversed, and the pledge is as it was before the sale.
     PledgeRestored = 231 {
         pledge: PledgeRef,
         /// The quantity that is pledged again.
@@ -224,6 +226,42 @@ topic_events! {
         /// Hash of the evidence.
         evidence_sha256: [u8; 32],
     }
+    /// A party proposed an amendment or agreed to it, and another party must still agree.
+    AmendmentProposed = 197 {
+        pledge: PledgeRef,
+        /// The collateral, which a firm's agreement counts towards its daily limit.
+        quantity: Quantity,
+        amendment: Box<Amendment>,
+        awaits: LoanParty,
+    }
+    /// An amendment took effect.
+    PledgeAmended = 198 {
+        /// The parties before the amendment.
+        pledge: PledgeRef,
+        quantity: Quantity,
+        amendment: Box<Amendment>,
+        insurer: Option<AccountId>,
+        /// The officers' document, or an empty text if they took no part.
+        confirmation: String,
+    }
+    /// A pending amendment was declined or withdrawn. Without one, an agreed sale was withdrawn.
+    AmendmentDeclined = 199 {
+        pledge: PledgeRef,
+        /// The bank that was asked to take the pledge over.
+        assignee: Option<BankId>,
+    }
+    /// A bank drafted a contract for a firm.
+    PledgeDrafted = 254 {
+        account: AccountId,
+        bank: BankId,
+        draft: Box<PledgeDraft>,
+    }
+    /// A firm accepted a bank's draft. The offer of this pledge follows, and is accepted at once.
+    DraftAccepted = 255 {
+        account: AccountId,
+        bank: BankId,
+        pledge: PledgeId,
+    }
 }
 
 impl PledgeEvent {
@@ -231,6 +269,24 @@ impl PledgeEvent {
         match *self {
             Self::PledgeProposed { pledge: id, pledgor, pledgee, .. } => {
                 PledgeRef { id, pledgor, pledgee }.subjects().to_vec()
+            }
+            Self::DraftAccepted { account: pledgor, bank: pledgee, pledge: id } => {
+                PledgeRef { id, pledgor, pledgee }.subjects().to_vec()
+            }
+            Self::PledgeDrafted { account, bank, .. } => {
+                vec![Subject::Account(account), Subject::Pledgee(bank)]
+            }
+            Self::AmendmentProposed { pledge, ref amendment, awaits, .. } => {
+                let assignee = amendment.assignee.filter(|_| awaits.follows_both_parties());
+                pledge.subjects().into_iter().chain(assignee.map(Subject::Pledgee)).collect()
+            }
+            Self::PledgeAmended { pledge, ref amendment, insurer, .. } => {
+                let others =
+                    [amendment.assignee.map(Subject::Pledgee), insurer.map(Subject::Account)];
+                pledge.subjects().into_iter().chain(others.into_iter().flatten()).collect()
+            }
+            Self::AmendmentDeclined { pledge, assignee } => {
+                pledge.subjects().into_iter().chain(assignee.map(Subject::Pledgee)).collect()
             }
             Self::PledgeAccepted { pledge }
             | Self::VerificationCodeIssued { pledge }

@@ -145,6 +145,39 @@ crate::messages! {
         "the corrected claim must exceed the {proceeds} yuan that are already paid; if nothing \
          more is owed, release the pledge";
     claim_unchanged(claim: Yuan) = "the claim is already {claim} yuan";
+    repayment_out_of_range(debt: Yuan) =
+        "the outstanding debt is {debt} yuan, and an amendment must leave some of it; if the loan \
+         is repaid in full, release the pledge";
+    not_a_party(actor: Text, pledge: Integer) = "{actor} is not a party to pledge {pledge}";
+    no_amendment(pledge: Integer) =
+        "pledge {pledge} has no pending amendment; it was decided, or a repayment or a release \
+         ended it";
+    amendment_awaits_other(pledge: Integer) =
+        "the amendment of pledge {pledge} waits for another party";
+    amendment_expired(pledge: Integer) =
+        "the amendment of pledge {pledge} was proposed more than 30 days ago; propose it again";
+    amendment_empty() = "an amendment must change at least one term";
+    default_with_terms() = "an early default cannot also change the loan's terms";
+    early_default_pending(pledge: Integer) =
+        "the lender has asked for an early default of pledge {pledge}; only the lender or the \
+         registry can end that request";
+    warning_out_of_range(warning_price: Yuan, close: Yuan) =
+        "the warning line of {warning_price} yuan must be above 0, and cannot rise above the last \
+         close of {close} yuan";
+    invalid_assignee(limit: Integer) =
+        "the assignee must be another bank than the lender, and a pledge can be assigned at most \
+         {limit} times";
+    invalid_agreed_sale(held: Integer) =
+        "an agreed sale needs a quantity from 1 to {held} t, and a lowest price above 0";
+    beyond_agreed_sale(quantity: Integer, price: Yuan) =
+        "the parties have agreed to sell at most {quantity} t more, for at least {price} yuan per \
+         tonne";
+    loan_changed_since_sale(pledge: Integer) =
+        "pledge {pledge} has another lender, other collateral or a default since this sale, so the \
+         sale is final";
+    unknown_draft(bank: Integer, draft: Integer) =
+        "bank {bank} has no open draft {draft} for this firm; it was accepted or replaced, or has \
+         expired";
     low_claim_unconfirmed(claim: Yuan, principal: Yuan) =
         "the claim of {claim} yuan is less than a tenth of the principal of {principal} yuan, so \
          it cannot be paid in full yet; ask the bank to correct the claim, or the registry to \

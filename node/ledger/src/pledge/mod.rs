@@ -4,19 +4,23 @@
 //! Collateral stays in the pledgor's account, in the position `pledged`. That position also holds
 //! any allowances that secure a debt to the reserve.
 
-mod amend;
+mod agreed_sale;
+mod amendment;
+mod borrower;
 mod ceiling;
 mod check;
 mod claim_correction;
 mod command;
 mod cover;
 mod disclosure;
+mod draft;
 mod enforcement;
 mod events;
 mod goods;
 mod insurance;
 mod invariants;
 mod life;
+mod loan;
 mod margin_price;
 pub(crate) mod messages;
 mod offer;
@@ -26,6 +30,7 @@ mod queries;
 mod records;
 mod sale_reversal;
 mod state;
+mod substitution;
 mod tables;
 mod undertaking;
 mod verification_code;
@@ -34,10 +39,14 @@ mod watch;
 pub use self::events::PledgeEvent;
 pub(crate) use self::tables::{PledgeTables, record};
 
+pub use amendment::AmendmentStep;
+pub use borrower::{BorrowerRisks, UncoveredSurrender};
 pub use command::{PledgeCommand, PledgeOffer, SubstitutionOffer};
 pub use cover::{PledgeCover, PledgeView};
 pub use disclosure::{DisclosureCommand, SearchConsent};
+pub use draft::PledgeDraft;
 pub use insurance::Insurance;
+pub use loan::{AgreedSale, Amendment, Loan, LoanParty, PendingAmendment};
 pub use offer::{CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS};
 pub use products::PledgeProductCommand;
 pub use queries::PledgePage;

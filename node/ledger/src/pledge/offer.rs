@@ -1,6 +1,6 @@
 //! The offer of a pledge by the pledgor, and its acceptance or refusal.
 
-use super::{PledgeEvent, messages, record};
+use super::{Loan, PledgeEvent, messages, record};
 use crate::calendar::{DAY_MS, beijing_day_number, day_number};
 use crate::cluster::Series;
 use crate::holder::account::positive_quantity;
@@ -57,12 +57,7 @@ impl Ledger {
             Outflow::of_collateral(pledgor, instrument, from, quantity),
             "pledgor_account",
         )?;
-        self.known_bank(pledgee, "pledgee_bank")?;
-        self.known_instrument(instrument, "instrument")?;
-        positive_quantity(quantity, "quantity_tco2e")?;
-        self.check_terms(offer).map_err(|rejection| rejection.inside("terms"))?;
-        self.check_offered_ceiling(offer)?;
-        span::check(offer.time_to_live_ms, OFFER_LIFE_LIMIT_MS, "time_to_live_ms")?;
+        let terms = self.checked_terms(offer)?;
         let goods = Goods { account: pledgor, instrument, quantity };
         let after = self.pledgeable(goods, from, "pledgor_account");
         #[cfg(feature = "planted")]
@@ -75,7 +70,7 @@ impl Ledger {
         let number = self.next_number(Series::Pledge);
         let id = PledgeId(number);
         let expires_at = LedgerTime(self.now().0.saturating_add(offer.time_to_live_ms));
-        let terms = offer.terms.clone();
+        let is_monitored = !self.replays(OldRule::OffersAreStrict);
 
         self.change(record::PledgeNumbers(), |last| last.pledges = number);
         let pledge = Pledge {
@@ -97,6 +92,7 @@ impl Ledger {
             claim: Fen(0),
             proceeds: Fen(0),
             substitution: None,
+            loan: Loan { is_monitored, ..Loan::default() },
         };
         self.put(record::Pledge(id), pledge);
         let postings = self.put_pledged(goods, after, from);
@@ -121,17 +117,67 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    fn check_terms(&self, offer: &PledgeOffer) -> Result<(), Rejection> {
-        let terms = &offer.terms;
+    /// Checks the contract of an offer or a draft, and returns its terms at the last close.
+    pub(super) fn checked_terms(&self, offer: &PledgeOffer) -> Result<PledgeTerms, Rejection> {
+        self.known_bank(offer.pledgee, "pledgee_bank")?;
+        self.known_instrument(offer.instrument, "instrument")?;
+        positive_quantity(offer.quantity, "quantity_tco2e")?;
+        let reference = (offer.terms.reference_price, offer.terms.reference_date);
+        let (reference_price, reference_date) = self.current_reference(offer.instrument, reference);
+        let terms = PledgeTerms { reference_price, reference_date, ..offer.terms.clone() };
+        self.check_terms(offer, &terms).map_err(|rejection| rejection.inside("terms"))?;
+        self.check_offered_ceiling(offer)?;
+        span::check(offer.time_to_live_ms, OFFER_LIFE_LIMIT_MS, "time_to_live_ms")?;
+        Ok(terms)
+    }
+
+    /// Returns the last close in place of a reference price that is 0 or an earlier recent close. An
+    /// offer therefore stays valid if a day closes while it waits for a second person.
+    pub(super) fn current_reference(
+        &self,
+        instrument: InstrumentCode,
+        stated: (Price, Date),
+    ) -> (Price, Date) {
+        let (price, date) = stated;
+        let is_recent =
+            day_number(self.today()).saturating_sub(day_number(date)) <= PRICE_LIFE_DAYS;
+        let line = self.all_days().get(&date).and_then(|day| day.prices.get(&instrument));
+        let was_close = is_recent && line.is_some_and(|it| it.settled && it.close() == price);
+        match self.all_instruments().get(&instrument) {
+            Some(known)
+                if (price.0 == 0 || was_close) && !self.replays(OldRule::OffersAreStrict) =>
+            {
+                (known.last_close, known.last_close_date.unwrap_or(date))
+            }
+            _ => stated,
+        }
+    }
+
+    /// Checks that a loan is due after today, and that the collateral is usable until then.
+    pub(super) fn check_maturity(
+        &self,
+        instrument: InstrumentCode,
+        maturity: Date,
+    ) -> Result<(), Rejection> {
+        self.check_due_later(maturity)?;
+        self.check_usable(instrument, maturity, "maturity_date")
+    }
+
+    fn check_due_later(&self, maturity: Date) -> Result<(), Rejection> {
+        if day_number(maturity) <= beijing_day_number(self.now()) {
+            let message = messages::maturity_not_in_future(maturity);
+            return Err(Rejection::new(Reason::OutOfRange, "maturity_date", message));
+        }
+        Ok(())
+    }
+
+    fn check_terms(&self, offer: &PledgeOffer, terms: &PledgeTerms) -> Result<(), Rejection> {
         text::check_line(&terms.contract, "contract")?;
         if terms.principal.0 <= 0 {
             let message = messages::principal_not_positive(terms.principal);
             return Err(Rejection::new(Reason::NotPositive, "principal_yuan", message));
         }
-        if day_number(terms.maturity) <= beijing_day_number(self.now()) {
-            let message = messages::maturity_not_in_future(terms.maturity);
-            return Err(Rejection::new(Reason::OutOfRange, "maturity_date", message));
-        }
+        self.check_due_later(terms.maturity)?;
         if !(1..=10_000).contains(&terms.loan_to_value_bp) {
             let message = messages::invalid_loan_to_value(terms.loan_to_value_bp);
             return Err(Rejection::new(Reason::OutOfRange, "loan_to_value_bp", message));
@@ -151,8 +197,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Checks a contract's prices. The disposal price must be positive and at most the warning
-    /// price, which must be at most the reference price.
+    /// Checks a contract's prices. The disposal price must be at most the warning price, which must be
+    /// positive and at most the reference price.
     ///
     /// The reference price must be the instrument's last settled close, and that close must be
     /// recent.
@@ -162,9 +208,14 @@ impl Ledger {
         instrument: InstrumentCode,
     ) -> Result<(), Rejection> {
         let Lines { reference_price, reference_date, warning_price, disposal_price } = lines;
-        if disposal_price.0 <= 0 || disposal_price > warning_price {
+        if disposal_price.0 <= 0 && self.replays(OldRule::OffersAreStrict) {
             let message = messages::invalid_disposal_price(disposal_price, warning_price);
             return Err(Rejection::new(Reason::OutOfRange, "disposal_price_yuan", message));
+        }
+        check_disposal_price(disposal_price, warning_price)?;
+        if warning_price.0 <= 0 {
+            let message = messages::warning_out_of_range(warning_price, reference_price);
+            return Err(Rejection::new(Reason::OutOfRange, "warning_price_yuan", message));
         }
         if warning_price > reference_price {
             let message = messages::warning_above_reference(warning_price, reference_price);
@@ -294,6 +345,18 @@ impl Ledger {
         let (state, version) = (pledge.state, pledge.version);
         Ok(Receipt::Pledge { pledge: id, state, version, quantity: pledge.quantity })
     }
+}
+
+/// Checks a disposal line, which is 0 if the contract has none.
+pub(super) fn check_disposal_price(
+    disposal_price: Price,
+    warning_price: Price,
+) -> Result<(), Rejection> {
+    if (0..=warning_price.0).contains(&disposal_price.0) {
+        return Ok(());
+    }
+    let message = messages::invalid_disposal_price(disposal_price, warning_price);
+    Err(Rejection::new(Reason::OutOfRange, "disposal_price_yuan", message))
 }
 
 impl Pledge {

@@ -8,7 +8,7 @@ use crate::encoding::codec::CorruptRecord;
 use crate::eviction::EntryPage;
 use crate::holder::search::SearchText;
 use crate::ledger::Ledger;
-use crate::types::{AccountId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price};
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price};
 
 /// Some pledges, with everything that is needed to value them without access to the ledger.
 #[derive(Clone, Debug)]
@@ -104,6 +104,17 @@ impl Ledger {
     ) -> impl Iterator<Item = (PledgeId, AccountId)> {
         let filed = self.pledge.pledges.filed_as(reference, after);
         filed.filter_map(|id| Some((id, self.pledge.pledges.parties(id)?.pledgor)))
+    }
+
+    /// Returns a pledge that holds collateral, without reading the disk.
+    #[must_use]
+    pub fn open_pledge(&self, id: PledgeId) -> Option<&Pledge> {
+        self.pledge.pledges.entries.get_in_memory(id.0).filter(|it| it.state.is_open())
+    }
+
+    /// Iterates over the pledges that a bank is asked to take over.
+    pub fn assignments_to(&self, bank: BankId) -> impl Iterator<Item = &Pledge> {
+        self.pledge.pledges.offered_to(bank).filter_map(|id| self.open_pledge(id))
     }
 
     pub(crate) fn open_pledges_of(&self, account: AccountId) -> impl Iterator<Item = &Pledge> {

@@ -36,11 +36,19 @@ impl Ledger {
     /// claim gives its share of the price back.
     pub(crate) fn check_sale_reversal(
         &self,
+        date: Date,
         sale: CollateralSale,
         trade: &Trade,
     ) -> Result<Posting, Rejection> {
         let (bank, share) = (trade.seller_bank, sale.share);
-        require_no_stay(&*self.known_pledge(sale.pledge)?)?;
+        let pledge = &*self.known_pledge(sale.pledge)?;
+        require_no_stay(pledge)?;
+        let is_same_loan =
+            (pledge.pledgee, pledge.instrument, pledge.claim.0) == (bank, trade.instrument, 0);
+        if !is_same_loan && self.pledge.agreed_sales.contains_key(&(date, trade.number.0)) {
+            let message = messages::loan_changed_since_sale(sale.pledge.0);
+            return Err(Rejection::new(Reason::NotReversible, TRADE, message));
+        }
         if self.claim_holder(sale.pledge) != sale.insurer {
             let message = messages::claim_changed_hands(sale.pledge.0);
             return Err(Rejection::new(Reason::ClaimTakenOver, TRADE, message));
@@ -66,13 +74,20 @@ impl Ledger {
         };
         let quantity = Quantity(trade.quantity.0.saturating_add(sale.released.0));
         self.remove(record::CollateralSale(date, trade.number.0));
+        let agreed = self.pledge.agreed_sales.get(&(date, trade.number.0)).copied();
+        if agreed.is_some() {
+            self.remove(record::AgreedSale(date, trade.number.0));
+        }
         self.change_pledge(sale.pledge, |pledge| {
+            pledge.quantity.0 = pledge.quantity.0.saturating_add(quantity.0);
+            if let Some(contract_quantity) = agreed {
+                return pledge.undo_repayment(sale.share, contract_quantity);
+            }
             // The rest of a released claim was paid or given up, so only the share is owed again.
             if pledge.state == PledgeState::Released {
                 pledge.claim = pledge.proceeds;
             }
             pledge.state = PledgeState::Enforcing;
-            pledge.quantity.0 = pledge.quantity.0.saturating_add(quantity.0);
             pledge.proceeds.0 = pledge.proceeds.0.saturating_sub(sale.share.0);
         });
         let postings = vec![
@@ -83,5 +98,6 @@ impl Ledger {
             PledgeEvent::PledgeRestored { pledge, quantity, amount: sale.share },
             postings,
         );
+        self.watch_pledge_now(sale.pledge);
     }
 }

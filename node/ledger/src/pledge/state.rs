@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Included};
 
-use super::record;
+use super::{Loan, record};
 use crate::collections::digest::hash_of;
 use crate::collections::number_index::NumberIndex;
 use crate::collections::segmented::Segmented;
@@ -45,6 +45,9 @@ pub enum PledgeState {
     Expired,
 }
 
+/// The states of a pledge that is in force, and not in default.
+pub(super) const RUNNING: [PledgeState; 2] = [PledgeState::Active, PledgeState::MarginCall];
+
 stored_numbers!(PledgeState, "pledge state":
     Proposed = 1, Accepted = 2, Active = 3, MarginCall = 4, Defaulted = 5, Enforcing = 6,
     Disposed = 7, Released = 8, Declined = 9, Expired = 10);
@@ -84,7 +87,7 @@ impl PledgeState {
 pub struct PledgeTerms {
     /// Reference of the loan contract, 1 to 200 bytes.
     pub contract: String,
-    /// The amount lent, which must be positive.
+    /// The outstanding debt. It is the amount lent until a repayment or an amendment changes it.
     pub principal: Fen,
     /// The date on which the loan is due.
     pub maturity: Date,
@@ -97,7 +100,7 @@ pub struct PledgeTerms {
     /// The closing price below which a margin call is made. If the pledgor has added collateral
     /// beyond the contract's quantity, the price must fall further.
     pub warning_price: Price,
-    /// The closing price below which the contract allows the pledgee to sell the collateral.
+    /// The price below which the contract allows the pledgee to sell the collateral, or 0 for none.
     pub disposal_price: Price,
     /// The time that the pledgor has to meet a margin call, or to repay the loan after its
     /// maturity, in milliseconds.
@@ -165,6 +168,7 @@ pub struct Pledge {
     pub proceeds: Fen,
     /// Substitute collateral that awaits the pledgee's acceptance.
     pub substitution: Option<Substitution>,
+    pub loan: Loan,
 }
 
 /// A pledge and its two parties, as events name it.
@@ -208,6 +212,8 @@ pub(crate) struct Pledges {
     by_pledgor: NumberIndex<(AccountId, bool, BankId)>,
     /// Index by whether the pledge is open, and by pledgee.
     by_pledgee: NumberIndex<(bool, BankId)>,
+    /// Index by the bank that is asked to take a pledge over.
+    by_assignee: BTreeSet<(BankId, PledgeId)>,
     /// Index of pledges by the hash of their filing reference. A pledge's filing reference never
     /// changes once it is set.
     by_filing: BTreeSet<([u8; 16], PledgeId)>,
@@ -300,6 +306,10 @@ impl Pledges {
         Box::new(index.after(keys, after.0))
     }
 
+    pub(super) fn offered_to(&self, bank: BankId) -> impl Iterator<Item = PledgeId> {
+        self.by_assignee.range((bank, PledgeId(0))..=(bank, PledgeId(u64::MAX))).map(|(_, id)| *id)
+    }
+
     pub(super) fn parties(&self, id: PledgeId) -> Option<PledgeRef> {
         let (pledgor, pledgee) = *self.parties.get(self.entries.numbers().index_of(id.0)?)?;
         Some(PledgeRef { id, pledgor, pledgee })
@@ -330,11 +340,11 @@ impl Table<record::Pledge> for Pledges {
         self.entries.get(id.0)
     }
 
-    /// Adds the pledge with the next number, or updates an existing pledge. The parties of a pledge
-    /// never change.
+    /// Adds the pledge with the next number, or updates an existing pledge.
     fn put(&mut self, record::Pledge(id): record::Pledge, pledge: Pledge) {
         let Pledge { pledgor, pledgee, .. } = pledge;
         let (is_open, offer_ends) = (pledge.state.is_open(), pledge.offer_ends());
+        let assignee = pledge.invited_assignee();
         if let Some(reference) = SearchText::of(&pledge.filing_reference) {
             self.by_filing.insert((filing_hash(&reference), id));
         }
@@ -344,10 +354,23 @@ impl Table<record::Pledge> for Pledges {
                 if let Some(ends) = before.offer_ends() {
                     self.offered.remove(&(ends, id));
                 }
-                self.by_pledgor.remove((pledgor, before.state.is_open(), pledgee), id.0);
-                self.by_pledgee.remove((before.state.is_open(), pledgee), id.0);
+                self.by_pledgor.remove((pledgor, before.state.is_open(), before.pledgee), id.0);
+                self.by_pledgee.remove((before.state.is_open(), before.pledgee), id.0);
+                if let Some(bank) = before.invited_assignee() {
+                    self.by_assignee.remove(&(bank, id));
+                }
+                if before.pledgee != pledgee
+                    && let Some(parties) = self
+                        .entries
+                        .numbers()
+                        .index_of(id.0)
+                        .and_then(|at| self.parties.get_mut(at))
+                {
+                    parties.1 = pledgee;
+                }
             }
         }
+        self.by_assignee.extend(assignee.map(|bank| (bank, id)));
         self.offered.extend(offer_ends.map(|ends| (ends, id)));
         self.by_pledgor.insert((pledgor, is_open, pledgee), id.0);
         self.by_pledgee.insert((is_open, pledgee), id.0);
@@ -377,10 +400,18 @@ impl Ledger {
         self.pledge.pledges.entries.get(id.0)
     }
 
-    /// Changes an existing pledge and increments its version.
+    /// Changes an existing pledge and increments its version. A pending amendment ends if the parties
+    /// agreed to it for another debt or for more collateral.
     pub(super) fn change_pledge(&mut self, id: PledgeId, change: impl FnOnce(&mut Pledge)) {
         self.change(record::Pledge(id), |pledge| {
+            let (instrument, quantity, principal) =
+                (pledge.instrument, pledge.quantity, pledge.terms.principal);
             change(pledge);
+            if !RUNNING.contains(&pledge.state) || pledge.instrument != instrument {
+                (pledge.loan.pending, pledge.loan.sale) = (None, None);
+            } else if pledge.quantity < quantity || pledge.terms.principal != principal {
+                pledge.loan.pending = None;
+            }
             pledge.version = pledge.version.saturating_add(1);
         });
     }

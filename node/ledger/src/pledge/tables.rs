@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::{Insurance, PledgeNumbers, Pledges, SearchConsent, Undertaking};
+use super::{Insurance, PledgeDraft, PledgeNumbers, Pledges, SearchConsent, Undertaking};
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::ledger::Ledger;
 use crate::pledge::sale_reversal::CollateralSale;
 use crate::records::by_account_and_bank::ByAccountAndBank;
 use crate::records::{single_value, tables};
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, PledgeId, Price};
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, PledgeId, Price, Quantity};
 
 tables! {
     PledgeTables in pledge;
@@ -34,6 +34,10 @@ tables! {
     SearchConsent(account: AccountId, bank: BankId)
         in search_consents: ByAccountAndBank<SearchConsent>;
     VerificationCode(pledge: PledgeId) in verification_codes: BTreeMap<PledgeId, u64>;
+    /// A bank's latest draft for a firm. It is kept until it is accepted or replaced.
+    Draft(account: AccountId, bank: BankId) in drafts: ByAccountAndBank<PledgeDraft>;
+    /// The contract quantity that an agreed sale removed, which its reversal restores.
+    AgreedSale(date: Date, trade: u64) in agreed_sales: BTreeMap<(Date, u64), Quantity>;
 }
 
 impl Claimant for PledgeTables {

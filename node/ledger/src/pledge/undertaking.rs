@@ -291,6 +291,8 @@ impl Ledger {
         );
         // A rejected offer records nothing, so the last event is still the one above.
         self.propose_pledge(&firm, &offer).inspect_err(|_| self.unrecord())?;
+        // The firm has not seen this offer, so it has not agreed to show its risks.
+        self.change(record::Pledge(pledge), |it| it.loan.is_monitored = false);
         self.remove_undertaking(account, id);
         Ok(())
     }

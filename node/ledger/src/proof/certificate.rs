@@ -242,20 +242,30 @@ impl Ledger {
             return Err(Rejection::new(Reason::StaleVersion, "pledge_id", message));
         }
         let (pledgor_uscc, pledgor_name) = self.code_and_name(pledge.pledgor)?;
-        Ok(EventKind::Proof(ProofEvent::PledgeCertificateIssued {
-            pledge: PledgeRef { id, pledgor: pledge.pledgor, pledgee: pledge.pledgee },
-            version: pledge.version,
-            state: pledge.state,
-            instrument: pledge.instrument,
-            quantity: pledge.quantity,
-            stays: pledge.stays,
-            filing_reference: pledge.filing_reference.clone(),
-            activated_log_index: pledge.activated_log_index,
-            pledgor_uscc,
-            pledgor_name,
-            pledgee_name: self.bank_name(pledge.pledgee).unwrap_or_default().to_owned(),
-            activated_at: activated_at.unwrap_or(LedgerTime(0)),
-            issuer: self.issuer_name(),
+        let name = |bank| self.bank_name(bank).unwrap_or_default().to_owned();
+        let Pledge { version, state, instrument, quantity, stays, activated_log_index, .. } =
+            *pledge;
+        let (filing_reference, pledgee_name) =
+            (pledge.filing_reference.clone(), name(pledge.pledgee));
+        let (activated_at, issuer) = (activated_at.unwrap_or(LedgerTime(0)), self.issuer_name());
+        let (loan, pledge) = (&pledge.loan, pledge.to_ref());
+        macro_rules! certified {
+            ($event:ident $($history:tt)*) => {
+                ProofEvent::$event {
+                    pledge, version, state, instrument, quantity, stays, filing_reference,
+                    activated_log_index, pledgor_uscc, pledgor_name, pledgee_name, activated_at,
+                    issuer $($history)*
+                }
+            };
+        }
+        Ok(EventKind::Proof(match loan.amendment_count {
+            0 => certified!(PledgeCertificateIssued),
+            count => certified!(
+                AmendedPledgeCertified,
+                amendment_count: count,
+                amended_at: loan.amended_at,
+                former_pledgees: loan.former_pledgees.iter().map(|(bank, at)| (name(*bank), *at)).collect()
+            ),
         }))
     }
 

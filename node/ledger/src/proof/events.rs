@@ -146,6 +146,26 @@ topic_events! {
         activated_at: LedgerTime,
         issuer: String,
     }
+    /// Certifies the facts of `PledgeCertificateIssued`, and the history of an amended pledge.
+    AmendedPledgeCertified = 169 {
+        pledge: PledgeRef,
+        version: u32,
+        state: PledgeState,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        stays: u32,
+        filing_reference: String,
+        activated_log_index: u64,
+        pledgor_uscc: String,
+        pledgor_name: String,
+        pledgee_name: String,
+        activated_at: LedgerTime,
+        issuer: String,
+        amendment_count: u32,
+        amended_at: LedgerTime,
+        /// The name of each earlier pledgee, and the time at which it assigned the pledge.
+        former_pledgees: Vec<(String, LedgerTime)>,
+    }
 }
 
 impl ProofEvent {
@@ -157,6 +177,7 @@ impl ProofEvent {
             // who requested a proof certificate about its account.
             Self::PledgeCertified { .. }
             | Self::PledgeCertificateIssued { .. }
+            | Self::AmendedPledgeCertified { .. }
             | Self::ComplianceCertified { .. }
             | Self::CancellationCertified { .. }
             | Self::SurrenderCertified { .. }

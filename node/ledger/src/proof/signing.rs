@@ -104,6 +104,8 @@ fn needs_signature(command: &Command) -> bool {
                     | PledgeCommand::Release { .. }
                     | PledgeCommand::AcceptSubstitution { .. }
                     | PledgeCommand::Default { .. }
+                    | PledgeCommand::Amend { .. }
+                    | PledgeCommand::Draft(_)
                     | PledgeCommand::CorrectClaim { .. }
             )
     )

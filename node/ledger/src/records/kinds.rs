@@ -159,6 +159,8 @@ kinds! {
     134 cash::SettlementAccount;
     135 cash::ManualPayment;
     136 cash::UnmatchedPayment;
+    137 pledge::Draft;
+    138 pledge::AgreedSale;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered consecutively and never

@@ -259,6 +259,8 @@ old_rules! {
         KeysAreOptional,
         /// A loan got no margin call while its collateral was above the warning line but below the debt.
         MarginCallsIgnoreDebt,
+        /// An offer needed a disposal line and the very last close, and told the lender nothing.
+        OffersAreStrict,
         /// A payment between banks had no number, and leading zeros made a bank reference new.
         PaymentsAreUnnumbered,
         /// A bank's named staff could give up security without a colleague.

@@ -99,6 +99,12 @@ pub(crate) fn order(message: &FirmOrder) -> Decoded {
         Order::ClaimTakeover(it) => {
             ("claim_takeover", &it.request_id, products::take_over_claim(it))
         }
+        Order::PledgeAmendment(it) => {
+            ("pledge_amendment", &it.request_id, pledge::amendment::amend(it))
+        }
+        Order::DraftAcceptance(it) => {
+            ("draft_acceptance", &it.request_id, pledge::amendment::accept_draft(it))
+        }
         Order::ClaimWaiver(it) => ("claim_waiver", &it.request_id, products::waive_claim(it)),
     };
     let command = fields::ordered(name, request_id, command)?;

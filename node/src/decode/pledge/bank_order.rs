@@ -26,6 +26,9 @@ pub(crate) fn order(message: &BankOrder) -> Result<Command, Rejection> {
         Order::SubstitutionAcceptance(it) => {
             ("substitution_acceptance", it.request_id.as_str(), pledge::accept_substitution(it))
         }
+        Order::PledgeAmendment(it) => {
+            ("pledge_amendment", it.request_id.as_str(), pledge::amendment::amend(it))
+        }
         Order::UndertakingEnd(it) => {
             ("undertaking_end", it.request_id.as_str(), products::end_undertaking(it))
         }

@@ -1,11 +1,12 @@
 //! Decodes pledge commands.
 
+pub(crate) mod amendment;
 pub(crate) mod bank_order;
 pub(crate) mod products;
 pub(crate) mod search;
 
 use registry_ledger::{
-    Command, PledgeCommand, PledgeId, PledgeOffer, PledgeTerms, Reason, Rejection,
+    Command, Date, PledgeCommand, PledgeId, PledgeOffer, PledgeTerms, Price, Reason, Rejection,
     SubstitutionOffer, amount,
 };
 use registry_proto::registry as proto;
@@ -17,6 +18,10 @@ use crate::decode::messages;
 type Decoded = Result<Command, Rejection>;
 
 pub(crate) fn propose(message: &proto::ProposePledgeRequest) -> Decoded {
+    Ok(Command::Pledge(PledgeCommand::Propose(offer(message)?)))
+}
+
+fn offer(message: &proto::ProposePledgeRequest) -> Result<Box<PledgeOffer>, Rejection> {
     let Some(wire) = &message.terms else { return fields::missing("terms") };
     let offer = PledgeOffer {
         pledgor: fields::account(message.pledgor_account, "pledgor_account")?,
@@ -24,26 +29,35 @@ pub(crate) fn propose(message: &proto::ProposePledgeRequest) -> Decoded {
         instrument: fields::instrument(&message.instrument, "instrument")?,
         quantity: fields::quantity(message.quantity_tco2e, "quantity_tco2e")?,
         from: fields::position(message.from, "from")?,
-        terms: terms(wire).map_err(|refused| fields::inside("terms", refused))?,
+        terms: terms(wire, message.at_last_close)
+            .map_err(|refused| fields::inside("terms", refused))?,
         ceiling: match message.max_secured_yuan.as_str() {
             "" => None,
             ceiling => Some(amount::parse_yuan(ceiling, "max_secured_yuan")?),
         },
         time_to_live_ms: fields::time_to_live_ms(message.time_to_live_ms),
     };
-    Ok(Command::Pledge(PledgeCommand::Propose(Box::new(offer))))
+    Ok(Box::new(offer))
 }
 
-fn terms(message: &proto::PledgeTerms) -> Result<PledgeTerms, Rejection> {
+/// Decodes a reference price and its date. The ledger replaces a price of 0 with the last close.
+fn reference(price: &str, date: &str, at_last_close: bool) -> Result<(Price, Date), Rejection> {
+    let (price, date) = if at_last_close { ("0", "2000-01-01") } else { (price, date) };
+    Ok((amount::parse_price(price, "reference_price_yuan")?, fields::date(date, "reference_date")?))
+}
+
+fn terms(message: &proto::PledgeTerms, at_last_close: bool) -> Result<PledgeTerms, Rejection> {
+    let contract = fields::text(&message.contract, "contract", fields::LINE_BYTES)?;
+    let principal = amount::parse_yuan(&message.principal_yuan, "principal_yuan")?;
+    let maturity = fields::date(&message.maturity_date, "maturity_date")?;
+    let (reference_price, reference_date) =
+        reference(&message.reference_price_yuan, &message.reference_date, at_last_close)?;
     Ok(PledgeTerms {
-        contract: fields::text(&message.contract, "contract", fields::LINE_BYTES)?,
-        principal: amount::parse_yuan(&message.principal_yuan, "principal_yuan")?,
-        maturity: fields::date(&message.maturity_date, "maturity_date")?,
-        reference_price: amount::parse_price(
-            &message.reference_price_yuan,
-            "reference_price_yuan",
-        )?,
-        reference_date: fields::date(&message.reference_date, "reference_date")?,
+        contract,
+        principal,
+        maturity,
+        reference_price,
+        reference_date,
         loan_to_value_bp: message.loan_to_value_bp,
         warning_price: amount::parse_price(&message.warning_price_yuan, "warning_price_yuan")?,
         disposal_price: amount::parse_price(&message.disposal_price_yuan, "disposal_price_yuan")?,
@@ -104,21 +118,27 @@ pub(crate) fn release_part(message: &proto::ReleasePledgeRequest) -> Decoded {
 pub(crate) fn offer_substitution(message: &proto::OfferSubstitutionRequest) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
     let Some(wire) = &message.offer else { return fields::missing("offer") };
-    let offer = substitution(wire).map_err(|refused| fields::inside("offer", refused))?;
+    let offer = substitution(wire, message.at_last_close)
+        .map_err(|refused| fields::inside("offer", refused))?;
     let offer = Box::new(offer);
     Ok(Command::Pledge(PledgeCommand::Substitute { pledge, version, offer }))
 }
 
-fn substitution(message: &proto::SubstitutionTerms) -> Result<SubstitutionOffer, Rejection> {
+fn substitution(
+    message: &proto::SubstitutionTerms,
+    at_last_close: bool,
+) -> Result<SubstitutionOffer, Rejection> {
+    let instrument = fields::instrument(&message.instrument, "instrument")?;
+    let quantity = fields::quantity(message.quantity_tco2e, "quantity_tco2e")?;
+    let from = fields::position(message.from, "from")?;
+    let (reference_price, reference_date) =
+        reference(&message.reference_price_yuan, &message.reference_date, at_last_close)?;
     Ok(SubstitutionOffer {
-        instrument: fields::instrument(&message.instrument, "instrument")?,
-        quantity: fields::quantity(message.quantity_tco2e, "quantity_tco2e")?,
-        from: fields::position(message.from, "from")?,
-        reference_price: amount::parse_price(
-            &message.reference_price_yuan,
-            "reference_price_yuan",
-        )?,
-        reference_date: fields::date(&message.reference_date, "reference_date")?,
+        instrument,
+        quantity,
+        from,
+        reference_price,
+        reference_date,
         warning_price: amount::parse_price(&message.warning_price_yuan, "warning_price_yuan")?,
         disposal_price: amount::parse_price(&message.disposal_price_yuan, "disposal_price_yuan")?,
         time_to_live_ms: fields::time_to_live_ms(message.time_to_live_ms),

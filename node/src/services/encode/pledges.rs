@@ -9,12 +9,22 @@ use registry_ledger::{
 use registry_proto::registry as proto;
 use registry_proto::registry::freeze_target::Target;
 
+use crate::services::encode::wire_field::OnWire as _;
+
 /// The legal notice in a pledge response. It warns that no law guarantees that a pledge of
 /// allowances creates a property right by being registered here.
 pub(in crate::services) const NOTICE: i32 = proto::PledgeNotice::PriorityNotAssured as i32;
 
 pub(in crate::services) fn pledge(pledge: &Pledge) -> proto::Pledge {
+    let (pending, sale) = (pledge.loan.pending.as_ref(), pledge.loan.sale);
     proto::Pledge {
+        amendment: pending.and_then(|it| it.amendment.on_wire()),
+        amendment_awaits: pending.map_or(0, |it| it.awaits.on_wire()),
+        amendment_expires_at_ms: pending.map_or(0, |it| it.expires_at.0),
+        sale_tco2e: sale.map_or(0, |it| it.0.quantity.0),
+        sale_lowest_price_yuan: sale.map(|it| format_price(it.0.lowest_price)).unwrap_or_default(),
+        sale_expires_at_ms: sale.map_or(0, |it| it.1.0),
+        former_pledgee_banks: pledge.loan.former_pledgees.iter().map(|it| it.0.0.into()).collect(),
         pledge_id: pledge.id.0,
         pledgor_account: pledge.pledgor.0.into(),
         pledgee_bank: pledge.pledgee.0.into(),
@@ -57,6 +67,7 @@ pub(in crate::services) fn value(view: &PledgeView) -> proto::PledgeValue {
             loan_to_value_bp: view.loan_to_value_bp.unwrap_or(0),
             max_secured_yuan: view.ceiling.map(format_yuan).unwrap_or_default(),
             cover: view.cover.as_ref().map(cover),
+            ..Default::default()
         };
     }
     proto::PledgeValue {
@@ -66,6 +77,8 @@ pub(in crate::services) fn value(view: &PledgeView) -> proto::PledgeValue {
         loan_to_value_bp: view.loan_to_value_bp.unwrap_or(0),
         max_secured_yuan: view.ceiling.map(format_yuan).unwrap_or_default(),
         cover: view.cover.as_ref().map(cover),
+        debt_yuan: format_yuan(view.pledge.debt()),
+        risks: None,
     }
 }
 

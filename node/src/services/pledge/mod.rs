@@ -1,14 +1,15 @@
 //! The pledge service: the parties' commands, verification from either city, court freezes and a
 //! stream of pledge events.
 
+mod loans;
 pub(super) mod search;
 
 use std::pin::Pin;
 
 use futures::{Stream, StreamExt as _};
 use registry_ledger::{
-    FreezeId, Ledger, PledgeFilter, PledgeId, PledgePage, PledgeRef, PledgeView, Reason, Rejection,
-    SearchText, VerificationCode,
+    FreezeId, Ledger, PledgeFilter, PledgeId, PledgeRef, PledgeView, Reason, Rejection, SearchText,
+    VerificationCode,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_service_server::PledgeService;
@@ -18,17 +19,20 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::messages;
 use crate::decode::fields;
-use crate::security::{Caller, Role};
+use crate::security::Caller;
 use crate::services::encode::events::events;
+use crate::services::encode::wire_field::OnWire as _;
 use crate::services::encode::{self, pledges};
 use crate::services::query::event;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::status;
 use crate::services::rpc::writes::writes;
-use crate::services::view::pledge::Reader;
+use crate::services::view::pledge::{self as view, Reader};
 
 /// Maximum verifications in flight per stream.
 const VERIFICATIONS_IN_FLIGHT: usize = 2_048;
+/// The most offered assignments in one list.
+const ASSIGNMENTS_LIMIT: usize = 1_000;
 
 type Reply<T> = Result<Response<T>, Status>;
 type Replies<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
@@ -56,6 +60,10 @@ impl PledgeService for Pledges {
         release_part_of_pledge: ReleasePartOfPledge(ReleasePledgeRequest) -> PledgeReply;
         correct_claim: CorrectClaim(DeclareDefaultRequest) -> PledgeReply;
         take_proceeds: TakeProceeds(TakeProceedsRequest) -> TakeProceedsReply;
+        amend_pledge: AmendPledge(AmendPledgeRequest) -> PledgeReply;
+        decline_amendment: DeclineAmendment(PledgeRequest) -> PledgeReply;
+        draft_pledge: DraftPledge(ProposePledgeRequest) -> DraftPledgeReply;
+        accept_draft: AcceptDraft(AcceptDraftRequest) -> PledgeReply;
     }
 
     async fn verify_pledge(
@@ -101,17 +109,21 @@ impl PledgeService for Pledges {
     ) -> Reply<proto::ListPledgesReply> {
         let asked = request.get_ref();
         let (account, bank) = (asked.pledgor_account, asked.pledgee_bank);
-        let _caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
+        let caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
         let read = |ledger: &Ledger| {
-            list(ledger, &message, limit).map(|page| (page, pledges::margin_basis(ledger)))
+            let (filter, after) = (filter(&message)?, PledgeId(message.after_pledge_id));
+            let mut ids = ledger.pledge_ids_after(filter, after, limit + 1);
+            let more = ids.len() > limit;
+            ids.truncate(limit);
+            let risks = view::risks(ledger, &caller, &ids);
+            let offers = if after.0 == 0 { offers(ledger, filter) } else { Default::default() };
+            Ok((ledger.pledge_page(&ids), more, risks, offers, pledges::margin_basis(ledger)))
         };
-        let (stamp, ((page, more), margin_basis)) = self.0.read(message.consistency, read).await?;
-        let shown = |view: &PledgeView| proto::PledgeWithValue {
-            pledge: Some(pledges::pledge(&view.pledge)),
-            value: Some(pledges::value(view)),
-        };
+        let (stamp, (page, more, mut risks, (drafts, assignments), margin_basis)) =
+            self.0.read(message.consistency, read).await?;
+        let shown = |view: &PledgeView| with_value(view, risks.remove(&view.pledge.id));
         let pledges: Vec<_> = self.0.read_pledges(page).await?.iter().map(shown).collect();
         let last = pledges.last().and_then(|last| last.pledge.as_ref());
         let last = last.map_or(0, |last| last.pledge_id);
@@ -120,6 +132,8 @@ impl PledgeService for Pledges {
         Ok(Response::new(proto::ListPledgesReply {
             stamp: Some(stamp),
             margin_basis: Some(margin_basis),
+            drafts,
+            assignments,
             pledges,
             next_after_pledge_id: if more { last } else { 0 },
             notice: pledges::NOTICE,
@@ -227,13 +241,16 @@ async fn verify(
         code.map_or(Ok(()), |code| ledger.check_verification_code(id, code))?;
         let parties = ledger.pledge_parties(id).ok_or_else(unknown)?;
         let reader = match code {
-            Some(_) if !caller.is(Role::Bank, parties.pledgee.0.into()) => Some(Reader::WithCode),
+            Some(_) if !view::is_lender(ledger, caller, parties) => Some(Reader::WithCode),
             _ => Reader::of(ledger, caller, parties)?,
         };
         let lender = ledger.bank_name(parties.pledgee).unwrap_or_default().to_owned();
-        Ok((reader, ledger.pledge_page(&[id]), ledger.account(parties.pledgor), lender))
+        let risks = (reader == Some(Reader::Party)).then(|| view::risks(ledger, caller, &[id]));
+        let risks = risks.and_then(|mut it| it.remove(&id));
+        Ok((reader, ledger.pledge_page(&[id]), ledger.account(parties.pledgor), lender, risks))
     };
-    let (stamp, (reader, page, pledgor, lender)) = gateway.read(message.consistency, found).await?;
+    let (stamp, (reader, page, pledgor, lender, risks)) =
+        gateway.read(message.consistency, found).await?;
     let reader = reader.ok_or_else(|| caller.denied("see another party's data"))?;
     let view = gateway.read_pledges(page).await?.pop();
     let view = view.ok_or_else(|| status::rejected(&unknown()))?;
@@ -244,7 +261,7 @@ async fn verify(
         stamp: Some(stamp),
         recognised: pledges::is_recognised(view.pledge.state),
         pledge: Some(pledge),
-        value: Some(value),
+        value: Some(proto::PledgeValue { risks, ..value }),
         pledgor_uscc,
         pledgor_name,
         pledgee_name: if reader.sees_lender() { lender } else { String::new() },
@@ -252,11 +269,29 @@ async fn verify(
     })
 }
 
-fn list(
+fn with_value(view: &PledgeView, risks: Option<proto::BorrowerRisks>) -> proto::PledgeWithValue {
+    let value = Some(proto::PledgeValue { risks, ..pledges::value(view) });
+    proto::PledgeWithValue { pledge: Some(pledges::pledge(&view.pledge)), value }
+}
+
+/// Returns the open drafts that match a filter, and the pledges that its bank is asked to take over.
+fn offers(
     ledger: &Ledger,
-    message: &proto::ListPledgesRequest,
-    limit: usize,
-) -> Result<(PledgePage, bool), Rejection> {
+    filter: PledgeFilter,
+) -> (Vec<proto::OpenDraft>, Vec<proto::PledgeWithValue>) {
+    let drafts = ledger.open_drafts(filter.pledgor, filter.pledgee).into_iter();
+    let drafts = drafts.map(|(account, bank, draft)| proto::OpenDraft {
+        account_id: account.on_wire(),
+        bank_id: bank.on_wire(),
+        draft: draft.on_wire(),
+    });
+    let invited = filter.pledgee.into_iter().flat_map(|bank| ledger.assignments_to(bank));
+    let invited = invited.filter(|it| filter.pledgor.is_none_or(|own| own == it.pledgor));
+    let views = invited.take(ASSIGNMENTS_LIMIT).filter_map(|it| ledger.view_pledge(it));
+    (drafts.collect(), views.map(|view| with_value(&view, None)).collect())
+}
+
+fn filter(message: &proto::ListPledgesRequest) -> Result<PledgeFilter, Rejection> {
     let mut filter = PledgeFilter { open_only: message.open_only, ..PledgeFilter::default() };
     if message.pledgor_account != 0 {
         filter.pledgor = Some(fields::account(message.pledgor_account, "pledgor_account")?);
@@ -264,11 +299,7 @@ fn list(
     if message.pledgee_bank != 0 {
         filter.pledgee = Some(fields::bank(message.pledgee_bank, "pledgee_bank")?);
     }
-    let after = PledgeId(message.after_pledge_id);
-    let mut found = ledger.pledge_ids_after(filter, after, limit + 1);
-    let more = found.len() > limit;
-    found.truncate(limit);
-    Ok((ledger.pledge_page(&found), more))
+    Ok(filter)
 }
 
 events! {
@@ -308,6 +339,16 @@ events! {
     InsurerRemoved { pledge: pledge, insurer_account_id: insurer };
     ClaimTakenOver { pledge: pledge, insurer_account_id: insurer, amount_yuan: amount };
     ProceedsForwarded { pledge: pledge, insurer_account_id: insurer, amount_yuan: amount };
+    AmendmentProposed {
+        pledge: pledge, quantity_tco2e: quantity, amendment: amendment, amendment_awaits: awaits
+    };
+    PledgeAmended {
+        pledge: pledge, quantity_tco2e: quantity, amendment: amendment, insurer_account_id: insurer,
+        confirmation: confirmation
+    };
+    AmendmentDeclined { pledge: pledge, assignee_bank: assignee };
+    PledgeDrafted { account_id: account, bank_id: bank, draft: draft };
+    DraftAccepted { account_id: account, bank_id: bank, pledge_id: pledge };
 
     + {
         Self::PledgeProposed {

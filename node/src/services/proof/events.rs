@@ -20,6 +20,14 @@ events! {
         pledgor_name: pledgor_name, pledgee_name: pledgee_name, activated_at_ms: activated_at,
         issuer: issuer
     };
+    AmendedPledgeCertified {
+        pledge: pledge, version: version, status: state, instrument: instrument,
+        quantity_tco2e: quantity, stays: stays, filing_reference: filing_reference,
+        activated_log_index: activated_log_index, pledgor_uscc: pledgor_uscc,
+        pledgor_name: pledgor_name, pledgee_name: pledgee_name, activated_at_ms: activated_at,
+        issuer: issuer, amendment_count: amendment_count, amended_at_ms: amended_at,
+        former_pledgees: former_pledgees
+    };
     ComplianceCertified {
         account_id: account, uscc: uscc, name: name, year: year, verified_tco2e: verified,
         surrendered: surrendered, in_time_tco2e: in_time

@@ -129,6 +129,7 @@ fn concerns(ledger: &Ledger, command: Option<Command>, account: AccountId) -> bo
         Some(Command::PledgeActivation(asked)) => pledged(asked.pledge_id),
         Some(Command::PledgeEnforcement(asked)) => pledged(asked.pledge_id),
         Some(Command::CourtRelease(asked)) => pledged(asked.pledge_id),
+        Some(Command::AmendmentConfirmation(asked)) => pledged(asked.pledge_id),
         Some(Command::FreezeOrder(order)) => match order.target.and_then(|target| target.target) {
             Some(Target::AccountId(id)) => named(id),
             Some(Target::Tonnes(tonnes)) => named(tonnes.account_id),

@@ -409,9 +409,8 @@ fn shown(
     }
     Ok(Some(match (wanted.audience, wanted.about) {
         (Audience::Registry, _) => events::event(&event, stored.bytes),
-        (Audience::Bank(bank), Some(Subject::Pledge(_) | Subject::Pledgee(_))) => {
-            view::event::for_lender(bank, &event)
-        }
+        (Audience::Bank(bank), Some(Subject::Pledge(_))) => view::event::in_history(bank, &event),
+        (Audience::Bank(bank), Some(Subject::Pledgee(_))) => view::event::for_lender(bank, &event),
         (audience, _) => view::event::event(audience, &event),
     }))
 }

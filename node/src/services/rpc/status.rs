@@ -456,6 +456,8 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::Pledged
         | Reason::SubstitutionOpen
         | Reason::NoSubstitution
+        | Reason::NoAmendment
+        | Reason::UnknownDraft
         | Reason::PositionAhead
         | Reason::PositionBeforeRecords
         | Reason::QuotaExceeded

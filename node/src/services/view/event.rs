@@ -29,6 +29,15 @@ pub(in crate::services) fn for_lender(bank: BankId, event: &Event) -> proto::Eve
     without_postings(Audience::Bank(bank), event)
 }
 
+/// Returns an event in the history of a pledge to this bank. An assignee reads the pledge's own
+/// earlier events as the firm does.
+pub(in crate::services) fn in_history(bank: BankId, event: &Event) -> proto::Event {
+    match event.what {
+        EventKind::Pledge(_) => header(event, Some(events::what(&event.what))),
+        _ => for_lender(bank, event),
+    }
+}
+
 /// Returns an event that the exchange may read, because it is about the outcome of its trades.
 pub(in crate::services) fn for_exchange(event: &Event) -> Option<proto::Event> {
     use SettlementEvent as Day;
@@ -295,6 +304,16 @@ fn may_read(reader: Audience, what: &EventKind) -> bool {
                 ProceedsPaid { pledge amount disposed } PledgeRestored { pledge quantity amount }
                 SubstitutionOffered { pledge substitution } SubstitutionEnded { pledge }
                 Substituted { pledge instrument quantity };
+            holds(account) || is_bank(bank) =>
+                PledgeDrafted { account bank draft } DraftAccepted { account bank pledge };
+            is_party(pledge)
+                || (awaits.follows_both_parties() && amendment.assignee.as_ref().is_some_and(is_bank)) =>
+                AmendmentProposed { pledge quantity amendment awaits };
+            is_party(pledge) || assignee.as_ref().is_some_and(is_bank) =>
+                AmendmentDeclined { pledge assignee };
+            is_party(pledge) || amendment.assignee.as_ref().is_some_and(is_bank)
+                || insurer.as_ref().is_some_and(holds) =>
+                PledgeAmended { pledge quantity amendment insurer confirmation };
             is_party(pledge) || holds(insurer) =>
                 InsurerNamed { pledge insurer policy } InsurerRemoved { pledge insurer }
                 ClaimTakenOver { pledge insurer amount } ProceedsForwarded { pledge insurer amount };

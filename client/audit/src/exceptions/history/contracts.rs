@@ -35,6 +35,10 @@ impl Contracts {
             E::PledgeProposed { pledge, terms, .. } => {
                 self.principals_fen.insert(*pledge, terms.principal_fen);
             }
+            E::PledgeAmended { parties, amendment, .. } => {
+                self.principals_fen
+                    .extend(amendment.principal_fen.map(|fen| (parties.pledge, fen)));
+            }
             E::PledgeDeclined { parties }
             | E::PledgeExpired { parties }
             | E::PledgeReleased { parties, left: 0, .. }

@@ -52,6 +52,28 @@ export async function pledges(t) {
   await approved(OFFICER, 'pledge court-release', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'RELEASED' }));
 }
 
+export async function amendments(t) {
+  const { alone, approved } = steps(t);
+  const account = await openFirm('鄂州发电有限公司', { registered: 10_000 });
+  const terms = {
+    account, instrument, quantity: 1000, contract: '借字第二号', principal: 9000, 'max-secured': 12_000, maturity: market.MATURITY,
+    'loan-to-value-bp': 50, 'warning-price': 20, 'cure-period': '3d',
+  };
+  const { draft } = await alone(BANK, 'pledge draft', terms, booked('pledge_drafted', { account_id: account }));
+  const values = { draft: draft.draft_id, from: 'registered' };
+  const { pledge_id: pledge } = await alone(firm(account), 'pledge accept-draft', values, booked('draft_accepted', { account_id: account }));
+  await approved(OFFICER, 'pledge activate', { pledge, 'filing-reference': `登记${pledge}号` }, pledgeHas(pledge, { status: 'ACTIVE' }));
+  await alone(BANK, 'pledge repay', { pledge, amount: 1000, ...DOCUMENT }, pledgeHas(pledge, { debt_yuan: '8000.00' }));
+  await alone(firm(account), 'pledge amend', { pledge, 'warning-price': 18, ...DOCUMENT }, booked('amendment_proposed'));
+  await alone(BANK, 'pledge accept-amendment', { pledge }, pledgeHas(pledge, { warning_price_yuan: '18.00' }));
+  await alone(firm(account), 'pledge propose-sale', { pledge, quantity: 100, 'lowest-price': 40, ...DOCUMENT }, booked('amendment_proposed'));
+  await alone(BANK, 'pledge decline-amendment', { pledge }, booked('amendment_declined'));
+  const evidence = { name: '裁定.pdf', text: '破产裁定' };
+  await alone(BANK, 'pledge early-default', { pledge, claim: 8000, cause: '第十二条', evidence }, booked('amendment_proposed'));
+  await approved(OFFICER, 'pledge confirm-amendment', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'DEFAULTED' }));
+  await alone(BANK, 'pledge release', { pledge, all: true }, pledgeHas(pledge, { status: 'RELEASED' }));
+}
+
 export async function repos(t) {
   const { alone } = steps(t);
   const [seller, buyer] = await Promise.all([openFirm('宜昌化工有限公司', { trading: 1000 }), openFirm('襄阳投资有限公司', { yuan: 50_000 })]);

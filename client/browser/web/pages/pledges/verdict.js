@@ -60,14 +60,14 @@ export function Verdict({ pledge, now }) {
 
 /** Shows the terms of a pledge. Only its parties receive the terms of the loan. @param {{ of: Row }} props */
 function Terms({ of }) {
-  const isShown = of.principal_yuan !== '';
+  const [isShown, isCovered] = [of.principal_yuan !== '', Boolean(of.required_yuan)];
   return html`
     <${Facts} large facts=${[
       [t('Tonnes'), grouped(of.quantity_tco2e), of.instrument],
       [t('Value, CNY'), grouped(of.value_yuan)],
       [t('Close'), of.price_yuan, of.price_date],
       isShown && [t('Warning line'), of.warning_price_yuan],
-      isShown && [t('Disposal line'), of.disposal_price_yuan],
+      isShown && of.disposal_price_yuan !== '0.00' && [t('Disposal line'), of.disposal_price_yuan],
       of.loan_to_value_bp !== null && [t('Loan to value'), `${hundredths(BigInt(of.loan_to_value_bp))}%`],
     ]} />
     <div class="words"><${Facts} facts=${[
@@ -76,7 +76,12 @@ function Terms({ of }) {
       [t('Filing reference'), of.filing_reference],
       isShown && [t('Contract'), of.contract],
       isShown && [t('Principal, CNY'), grouped(of.principal_yuan), t('due {date}', { date: of.maturity_date })],
-    ]} /></div>`;
+      isShown && [t('Outstanding debt, CNY'), grouped(of.debt_yuan)],
+      isCovered && [t('Margin price'), of.margin_price_yuan, of.margin_price_date],
+      isCovered && [t('Shortfall, CNY'), grouped(of.shortfall_yuan), t('{tonnes} t cure it', { tonnes: grouped(of.cure_tco2e) })],
+      isCovered && [t('Tonnes that can be released'), grouped(of.releasable_tco2e)],
+    ]} /></div>
+    ${of.loan_notes.map((/** @type {string} */ note) => html`<p class="attention">${note}</p>`)}`;
 }
 
 /**
@@ -86,7 +91,7 @@ function Terms({ of }) {
  */
 function actions(pledge, { role, name }) {
   const isPledgee = role === 'bank' && name.split('-')[0] === String(pledge.pledgee_bank);
-  const steps = pledge.status === 'PROPOSED' ? ['accept', 'decline'] : ['ACTIVE', 'MARGIN_CALL'].includes(pledge.status) ? ['release'] : [];
+  const steps = pledge.status === 'PROPOSED' ? ['accept', 'decline'] : ['ACTIVE', 'MARGIN_CALL'].includes(pledge.status) ? ['repay', 'amend', 'release'] : [];
   return [...(isPledgee ? steps : []), ...(hasForms() ? ['certificate'] : [])]
     .map((step) => ({ command: `pledge ${step}`, values: { pledge: String(pledge.pledge_id) }, rest: `--version ${pledge.version}` }));
 }

@@ -11,18 +11,20 @@ const NAME: Input = input("name", "Legal name");
 const UNCHANGED: &str = "Leave it empty if it does not change.";
 const BY_EXCHANGE: Input =
     input("by-exchange", "The exchange imposed the restriction").only_for(&[OFFICER]);
-const CONSENTS: &str = "consent list --page-size=1000";
+const COMPLIANCE: Input = input("compliance", "Emissions, surrenders and shortfall");
+const INTENSITY: Input = input("intensity", "Emission intensity and reduction measures");
+const SEARCH: Input = input("search", "Allowances and the claims on them");
 
 pub(super) const OPERATIONS: &[Operation] = &[
     form("account move", "MoveHolding", "Move allowances between positions")
         .inputs(&[PARTY, HOLDING, POSITION, QUANTITY])
         .effect("{quantity} of {instrument} move to the account's other position immediately. Sales use the trading position, and surrenders use the registered position."),
-    form("consent give", "SetConsent", "Let a bank see your compliance figures")
-        .inputs(&[PARTY, ANY_BANK, input("until", "Last day of the consent")])
-        .effect("{bank} can see your emissions, surrenders and shortfall until {until}."),
-    form("consent end", "SetConsent", "End a bank's access to your compliance figures")
-        .inputs(&[PARTY, ANY_BANK.chosen(lookup(CONSENTS, "consents", "bank_id").of_banks().details(&["until_date"]))])
-        .effect("Your consent to {bank} ends immediately."),
+    form("consent give", "SetConsent", "Give a bank your consent")
+        .inputs(&[PARTY, ANY_BANK, input("until", "Last day of the consent"), COMPLIANCE, INTENSITY, SEARCH])
+        .effect("{bank} can see the chosen figures until {until}. Without a choice, it can see your emissions, surrenders and shortfall."),
+    form("consent end", "SetConsent", "End your consent to a bank")
+        .inputs(&[PARTY, ANY_BANK, COMPLIANCE, INTENSITY, SEARCH])
+        .effect("Your chosen consents to {bank} end immediately. Without a choice, your consent to see your compliance figures ends."),
     form("account open", "OpenAccount", "Open an account")
         .inputs(&[CREDIT_CODE, NAME, input("kind", "Type of holder").required()])
         .effect("An empty account is opened for {name}."),

@@ -22,18 +22,47 @@ const IN_FORCE: Input = pledge_that_is(&["ACTIVE", "MARGIN_CALL", "DEFAULTED", "
 /// the pledge changes after the person has seen it.
 const VERSION: Input = input("version", "").known(lookup(VERIFY, "", "version"));
 
+const RUNNING: Input = pledge_that_is(&["ACTIVE", "MARGIN_CALL"]);
+const DRAFTS: Lookup = lookup("pledge list --open --page-size=1", "drafts", "draft_id").details(&[
+    "bank_id",
+    "contract",
+    "instrument",
+    "quantity_tco2e",
+    "principal_yuan",
+    "max_secured_yuan",
+    "maturity_date",
+    "loan_to_value_bp",
+    "warning_price_yuan",
+    "disposal_price_yuan",
+    "cure_period_ms",
+]);
+/// An assignee's own list does not have the pledge yet, so its number is typed or comes from the inbox.
+const AMENDED: Input = input("pledge", "Pledge").hint("The number that your inbox shows.");
+
 const LAST_CLOSE: Lookup = INSTRUMENTS.only("instrument", &["{instrument}"]);
 const REFERENCE_PRICE: Input = input("reference-price", "Last closing price")
     .unit(Unit::YuanPerTonne)
     .known(Lookup { key: "last_close_yuan", ..LAST_CLOSE });
 const REFERENCE_DATE: Input = input("reference-date", "Day of that price")
     .known(Lookup { key: "last_close_date", ..LAST_CLOSE });
+const CONTRACT: Input = input("contract", "Loan contract number");
+const PRINCIPAL: Input = AMOUNT.named("principal", "Loan principal");
+const MAX_SECURED: Input = AMOUNT
+    .named("max-secured", "Maximum secured amount")
+    .hint("The bank's claim cannot exceed this amount.");
+const MATURITY: Input = input("maturity", "Day on which the loan is due");
+const LOAN_TO_VALUE: Input =
+    input("loan-to-value-bp", "Maximum loan-to-value ratio").unit(Unit::PerCent);
+const CURE_PERIOD: Input = input("cure-period", "Cure period")
+    .hint("The time to add collateral after a margin call, or to repay after the due date.")
+    .required();
 const WARNING_LINE: Input = input("warning-price", "Warning line")
     .unit(Unit::YuanPerTonne)
     .hint("Below this price, the firm is asked for more collateral.");
 const DISPOSAL_LINE: Input = input("disposal-price", "Disposal line")
     .unit(Unit::YuanPerTonne)
-    .hint("The price at which the contract allows a sale of the collateral.");
+    .allowing_zero()
+    .hint("Only if the contract has one. The registry only records it.");
 const TIME_TO_ACCEPT: Input = input("time-to-live", "Time to accept the offer")
     .hint("One day if you leave it empty, and at most 30 days.");
 
@@ -47,18 +76,52 @@ pub(super) const PLEDGES: &[Operation] = &[
             QUANTITY,
             REFERENCE_PRICE,
             REFERENCE_DATE,
-            input("contract", "Loan contract number"),
-            AMOUNT.named("principal", "Loan principal"),
-            AMOUNT.named("max-secured", "Maximum secured amount").hint("The bank's claim cannot exceed this amount."),
-            input("maturity", "Day on which the loan is due"),
-            input("loan-to-value-bp", "Maximum loan-to-value ratio").unit(Unit::PerCent),
+            CONTRACT,
+            PRINCIPAL,
+            MAX_SECURED,
+            MATURITY,
+            LOAN_TO_VALUE,
             WARNING_LINE,
             DISPOSAL_LINE,
-            input("cure-period", "Cure period").hint("The time to add collateral after a margin call, or to repay after the due date.").required(),
+            CURE_PERIOD,
             TIME_TO_ACCEPT,
             SECOND_PERSON,
         ])
-        .effect("{quantity} of {instrument} are locked and offered to {bank} as collateral for a loan of {principal}. The pledge takes effect when the bank has accepted it and the registry has activated it."),
+        .effect("{quantity} of {instrument} are locked and offered to {bank} as collateral for a loan of {principal}. The pledge takes effect when the bank has accepted it and the registry has activated it. The bank then sees your freezes, restrictions, recalls and any coming shortfall."),
+    form("pledge draft", "DraftPledge", "Draft a loan for a firm")
+        .inputs(&[input("account", "Borrower's account number"), INSTRUMENT, QUANTITY, CONTRACT, PRINCIPAL, MAX_SECURED.required(), MATURITY, LOAN_TO_VALUE, WARNING_LINE, DISPOSAL_LINE, CURE_PERIOD, TIME_TO_ACCEPT])
+        .effect("Your bank offers a loan of {principal} against {quantity} of {instrument}. If the firm accepts, the pledge needs only the registry's activation."),
+    form("pledge accept-draft", "AcceptDraft", "Accept a bank's draft of a loan")
+        .inputs(&[PARTY, input("draft", "Draft").chosen(DRAFTS), input("bank", "Lending bank").known(Lookup { key: "bank_id", ..DRAFTS.only("draft_id", &["{draft}"]) }), POSITION, SECOND_PERSON])
+        .effect("The collateral of draft {draft} is locked. The pledge takes effect when the registry has activated it. The bank then sees your freezes, restrictions, recalls and any coming shortfall."),
+    form("pledge repay", "AmendPledge", "Record a partial repayment").except(&[FIRM])
+        .inputs(&[RUNNING, VERSION, AMOUNT, DOCUMENT])
+        .effect("The debt under pledge {pledge} falls by {amount}. Only the firm's agreement can raise it again. If your bank requires a second person, this becomes a proposal that a colleague must approve.")
+        .showing(&[VERIFY]),
+    form("pledge amend", "AmendPledge", "Amend, extend or assign a loan")
+        .inputs(&[RUNNING, VERSION, PRINCIPAL.hint("Fill in only the terms that change."), MAX_SECURED, MATURITY, WARNING_LINE, DISPOSAL_LINE, ANY_BANK.named("assign-to", "New lender"), DOCUMENT, SECOND_PERSON.only_for(&[FIRM])])
+        .effect("The other party is asked to accept these changes of pledge {pledge}. The collateral stays pledged, with its original date.")
+        .showing(&[VERIFY]),
+    form("pledge propose-sale", "AmendPledge", "Propose an agreed sale of collateral")
+        .inputs(&[RUNNING, VERSION, QUANTITY, input("lowest-price", "Lowest price").unit(Unit::YuanPerTonne), DOCUMENT, SECOND_PERSON.only_for(&[FIRM])])
+        .effect("If the other party accepts, the exchange may sell up to {quantity} of pledge {pledge} within 30 days. The proceeds repay the loan.")
+        .showing(&[VERIFY]),
+    form("pledge accept-amendment", "AmendPledge", "Accept an amendment of a loan")
+        .inputs(&[AMENDED, VERSION, SECOND_PERSON.only_for(&[FIRM])])
+        .effect("You agree to the pending amendment of pledge {pledge}, which is shown below.")
+        .showing(&[VERIFY]),
+    form("pledge decline-amendment", "DeclineAmendment", "End an amendment or an agreed sale")
+        .inputs(&[AMENDED, VERSION])
+        .effect("The pending amendment of pledge {pledge} ends. Without one, its agreed sale ends.")
+        .showing(&[VERIFY]),
+    form("pledge early-default", "AmendPledge", "Ask for an early default").except(&[FIRM])
+        .inputs(&[RUNNING, VERSION, AMOUNT.named("claim", "Amount that the firm owes"), input("cause", "Cause in the contract"), EVIDENCE.named("evidence", "Evidence of the default")])
+        .effect("The loan under pledge {pledge} defaults with a claim of {claim}, once two registry officers confirm the cause.")
+        .showing(&[VERIFY]),
+    form("pledge confirm-amendment", "AmendmentConfirmation", "Confirm an amendment or an early default")
+        .inputs(&[RUNNING, VERSION, DOCUMENT])
+        .effect("The pending amendment of pledge {pledge} takes effect once a second officer approves.")
+        .showing(&[VERIFY]),
     form("pledge take-back", "DeclinePledge", "Withdraw the offer of a pledge").except(&[BANK, OFFICER])
         .inputs(&[OFFERED, VERSION])
         .effect("The offer of pledge {pledge} ends, and its allowances are free again.")
@@ -100,7 +163,7 @@ pub(super) const PLEDGES: &[Operation] = &[
         .effect("The substitute collateral for pledge {pledge} is free again. The pledge itself does not change.")
         .showing(&[VERIFY]),
     form("pledge default", "DeclareDefault", "Declare a default, to enforce a pledge")
-        .inputs(&[pledge_that_is(&["ACTIVE", "MARGIN_CALL"]), VERSION, AMOUNT.named("claim", "Amount that the firm owes"), EVIDENCE.named("evidence", "Evidence of the default")])
+        .inputs(&[RUNNING, VERSION, AMOUNT.named("claim", "Amount that the firm owes"), EVIDENCE.named("evidence", "Evidence of the default")])
         .effect("The loan under pledge {pledge} is declared in default, with a claim of {claim}. The registry can then allow the sale of the collateral. This cannot be undone. If your bank requires a second person, this becomes a proposal that a colleague must approve.")
         .showing(&[VERIFY]),
     form("pledge correct-claim", "CorrectClaim", "Correct the claim after a default")
@@ -120,15 +183,15 @@ pub(super) const PLEDGES: &[Operation] = &[
         .showing(&[VERIFY]),
     form("pledge sell", "SellPledged", "Settle a sale of collateral")
         .inputs(&[
-            input("pledge", "Pledge").hint("The number of the pledge whose sale the registry has allowed."),
+            input("pledge", "Pledge").hint("The number of the pledge whose sale is agreed or allowed."),
             OPEN_DAY,
             SINGLE_TRADE.hint("The seller must be the pledgor, and the seller's bank must be the lending bank."),
         ])
-        .effect("The trade below sells collateral of pledge {pledge}, and is delivered immediately. The bank receives the money up to its unpaid claim, and the firm gets the rest. This cannot be undone.")
+        .effect("The trade below sells collateral of pledge {pledge}, and is delivered immediately. The bank receives the money up to the debt, and the firm gets the rest. This cannot be undone.")
         .showing(&[VERIFY])
         .template("trades"),
     form("pledge max-secured", "MaxSecuredAmount", "Record a maximum secured amount that a court has set")
-        .inputs(&[pledge_that_is(&["ACTIVE", "MARGIN_CALL"]), AMOUNT.named("amount", "Maximum secured amount"), DOCUMENT])
+        .inputs(&[RUNNING, AMOUNT.named("amount", "Maximum secured amount"), DOCUMENT])
         .effect("Pledge {pledge} secures at most {amount} once a second officer approves. The amount cannot be changed afterwards.")
         .showing(&[VERIFY]),
     form("pledge court-release", "CourtRelease", "Release a pledge on a court's order")

@@ -193,7 +193,7 @@ impl Unmatched {
 }
 
 /// Returns whether a credit's outcome so far allows it to be a booking by hand.
-fn can_be_matched(item: &Item<'_>) -> bool {
+pub(super) fn can_be_matched(item: &Item<'_>) -> bool {
     use ReviewReason::{BookedDifferently, PeriodReconciled, PossiblySettlement};
     item.outcome.is_booking()
         || matches!(

@@ -136,8 +136,7 @@ impl Import {
         });
         let unmatched = Unmatched::read(&reads, own_client, bank, &items, &history).await?;
         instructions.hold_booked(&mut items, |item| {
-            let is_doubtful =
-                matches!(item.outcome, Outcome::Review(ReviewReason::PossiblySettlement { .. }));
+            let is_doubtful = manual::can_be_matched(item);
             unmatched.twin(item, history.agreed()).filter(|_| is_doubtful).map(Booking::summary)
         });
         if !self.matches.is_empty() {
@@ -151,6 +150,7 @@ impl Import {
             return Box::pin(Self { matches: Vec::new(), ..self.clone() }.run(global)).await;
         }
         unmatched.hold(&mut items, history.agreed());
+        settlement::hold_confirmed(&mut items, &history, &unmatched);
         if let Some(closing) =
             registry_bank_statements::continuity::closing_to_report(&statements, None)
         {

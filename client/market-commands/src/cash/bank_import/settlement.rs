@@ -18,6 +18,7 @@ use time::{Date, Duration};
 
 use super::history::History;
 use super::journal::parse_date;
+use super::manual;
 
 /// Maximum delay between a settlement day and the banks' payment. It covers the longest public
 /// holiday, and a delivery that ends some days late.
@@ -124,6 +125,9 @@ impl Instructions {
                 let booked = booking.summary();
                 item.outcome = Outcome::Review(ReviewReason::InstructionBooked { number, booked });
             } else {
+                if item.reference().is_some_and(|it| history.journal.used.contains(it)) {
+                    item.dated_reference = history.dated_reference(item.entry);
+                }
                 self.paid.push((index, number));
                 (item.outcome, item.account) = (Outcome::Settlement, None);
             }
@@ -154,7 +158,9 @@ impl Instructions {
                 item.outcome = Outcome::Review(ReviewReason::InstructionBooked { number, booked });
             } else if matches!(
                 item.outcome,
-                Outcome::Review(ReviewReason::BookedAndReversed { .. })
+                Outcome::Review(
+                    ReviewReason::BookedAndReversed { .. } | ReviewReason::PeriodReconciled { .. }
+                )
             ) {
                 item.outcome = Outcome::Review(ReviewReason::PossiblySettlement { day: *date });
             }
@@ -215,6 +221,24 @@ impl Instructions {
             {
                 item.outcome = Outcome::Review(ReviewReason::PossiblySettlement { day });
             }
+        }
+    }
+}
+
+/// Holds each credit whose instruction is confirmed, if it may also be booked by hand as a deposit.
+pub(super) fn hold_confirmed(
+    items: &mut [Item<'_>],
+    history: &History,
+    by_hand: &manual::Unmatched,
+) {
+    for item in items.iter_mut().filter(|it| it.outcome == Outcome::Settlement) {
+        let confirmed = history.booking_of(item.entry).and_then(|it| it.instruction.as_ref());
+        let twin = by_hand.twin(item, history.agreed());
+        let twin = twin.filter(|it| it.latest_date() - item.entry.date <= DATE_ERROR);
+        if let Some(((day, trade), twin)) = confirmed.zip(twin) {
+            let (number, booked) =
+                (format!("PAY-{}-{trade}", day.replace('-', "")), twin.summary());
+            item.outcome = Outcome::Review(ReviewReason::InstructionBooked { number, booked });
         }
     }
 }

@@ -28,6 +28,7 @@ impl EffectLookup<'_> {
             Some(Order::DefaultDeclaration(it)) => self.stated_claim(it, ClaimStep::Default).await,
             Some(Order::ClaimCorrection(it)) => self.stated_claim(it, ClaimStep::Correction).await,
             Some(Order::SubstitutionAcceptance(it)) => self.substitution(it.pledge_id).await,
+            Some(Order::PledgeAmendment(it)) => self.amendment(it).await,
             Some(Order::UndertakingEnd(_)) => {
                 Ok(vec!["the undertaking will not become an offer of a pledge".to_owned()])
             }
@@ -49,6 +50,7 @@ impl EffectLookup<'_> {
             Order::DefaultDeclaration(it) | Order::ClaimCorrection(it) => {
                 (it.pledge_id, None, parse_fen(&it.claim_yuan).ok())
             }
+            Order::PledgeAmendment(it) => (it.pledge_id, None, None),
             Order::UndertakingEnd(_) | Order::InsurerRemoval(_) => return Ok(None),
         };
         let request = VerifyPledgeRequest { pledge_id, consistency: self.global.consistency() };

@@ -27,9 +27,10 @@ async fn claim(
     let Some(insured) = reads.insured_pledge(insurer, id).await? else {
         return Ok(Err(sentence!("account {insurer} is not the insurer of pledge {id}")));
     };
+    let outstanding = insured.pledge.as_ref().and_then(outstanding_yuan);
     let pledge = insured.pledge.and_then(|it| it.pledge).unwrap_or_default();
     let is_taken_over = !insured.paid_yuan.is_empty();
-    Ok(match outstanding_yuan(&pledge) {
+    Ok(match outstanding {
         Some(outstanding_yuan) => Ok(Claim { pledge, outstanding_yuan, is_taken_over }),
         None => Err(sentence!("pledge {id} is not in default")),
     })

@@ -4,6 +4,7 @@
 //! allowances. The maker and the checker therefore see each holder's name, the assets that it would
 //! lose, and any reason why the command would be rejected.
 
+mod amendment;
 mod application;
 mod bank_order;
 mod day;
@@ -93,6 +94,7 @@ impl EffectLookup<'_> {
             Command::TradeReversal(order) => self.trade_reversal(order).await,
             Command::PledgeActivation(order) => self.activation(order.pledge_id).await,
             Command::PledgeEnforcement(order) => self.enforcement(order.pledge_id).await,
+            Command::AmendmentConfirmation(order) => self.pending_amendment(order.pledge_id).await,
             Command::CourtRelease(order) => self.court_release(order.pledge_id).await,
             Command::Suspension(order) => self.suspension(&order.date).await,
             Command::Resumption(order) => self.resumption(&order.date).await,

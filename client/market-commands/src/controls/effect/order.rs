@@ -31,6 +31,8 @@ impl EffectLookup<'_> {
             Some(Order::RepoAcceptance(of)) => self.repo_acceptance(account_id, of.repo_id).await,
             Some(Order::PledgeAddition(of)) => self.security(of.pledge_id).await,
             Some(Order::Substitution(of)) => self.security(of.pledge_id).await,
+            Some(Order::PledgeAmendment(of)) => self.amendment(of).await,
+            Some(Order::DraftAcceptance(of)) => self.draft_acceptance(of).await,
             Some(Order::ClaimPayment(of)) => self.security(of.pledge_id).await,
             Some(Order::ClaimTakeover(of)) => claim_taken_over(&self.reads, of).await,
             Some(Order::ClaimWaiver(of)) => claim_waived(&self.reads, of).await,

@@ -84,10 +84,7 @@ impl Loan {
         };
         let is_in_default =
             matches!(pledge.status(), PledgeStatus::Defaulted | PledgeStatus::Enforcing);
-        let debt_fen = match is_in_default {
-            true => shortfall(parse_fen(&pledge.claim_yuan)?, parse_fen(&pledge.proceeds_yuan)?),
-            false => parse_fen(&terms.principal_yuan)?,
-        };
+        let debt_fen = parse_fen(&value.debt_yuan)?;
         let has_low_claim =
             is_in_default && is_low_claim(&pledge.claim_yuan, &terms.principal_yuan);
         // The line is a value, not a price, so added collateral moves a loan away from the line.

@@ -26,6 +26,14 @@ _BALANCE_CODES = {1: range(1, 7), 2: (1, 10, 11, 12, 13), 3: (1, 2), 4: range(1,
 
 
 @dataclass(frozen=True)
+class FormerPledgee:
+    """An earlier lender, and the time at which it assigned the pledge."""
+
+    pledgee_name: str
+    assigned_at_ms: int
+
+
+@dataclass(frozen=True)
 class PledgeClaim:
     """The state of a pledge. A released pledge has a genuine certificate too: see `recognised`."""
 
@@ -48,6 +56,10 @@ class PledgeClaim:
     """When the pledge took effect, or 0 if it never did. `None` in an older certificate."""
     issuer: str | None = None
     """The issuing body, or "" if the registry has named none. `None` in an older certificate."""
+    amendment_count: int | None = None
+    """The number of amendments and repayments, or `None` if there were none."""
+    amended_at_ms: int | None = None
+    former_pledgees: tuple[FormerPledgee, ...] = ()
 
     @property
     def recognised(self) -> bool:
@@ -280,6 +292,19 @@ def _pledge(it: Reader) -> PledgeClaim:
     )
 
 
+def _dated_pledge(it: Reader) -> PledgeClaim:
+    return replace(_pledge(it), activated_at_ms=it.signed(), issuer=it.string())
+
+
+def _amended_pledge(it: Reader) -> PledgeClaim:
+    return replace(
+        _dated_pledge(it),
+        amendment_count=it.unsigned(32),
+        amended_at_ms=it.signed(),
+        former_pledgees=it.items(lambda it: FormerPledgee(it.string(), it.signed())),
+    )
+
+
 def _compliance(it: Reader) -> Claim:
     holder, year, verified = _holder(it), it.unsigned(), it.signed()
     surrendered = it.items(lambda it: Allowances(*_allowances(it)))
@@ -347,10 +372,11 @@ _KINDS: dict[int, Callable[[Reader], Claim]] = {
     154: _cancellation,
     155: _surrender,
     156: _statement,
+    169: _amended_pledge,
     216: _intensity,
     218: _measure,
     239: _encumbrances,
-    247: lambda it: replace(_pledge(it), activated_at_ms=it.signed(), issuer=it.string()),
+    247: _dated_pledge,
 }
 
 

@@ -75,6 +75,8 @@ public final class RequestSigner {
     numbers.put("registry.v1.PledgeService/ReleaseWholePledge", 63);
     numbers.put("registry.v1.PledgeService/ReleasePartOfPledge", 64);
     numbers.put("registry.v1.PledgeService/CorrectClaim", 65);
+    numbers.put("registry.v1.PledgeService/AmendPledge", 66);
+    numbers.put("registry.v1.PledgeService/DraftPledge", 68);
     numbers.put("registry.v1.EmissionsService/DeclareEmissions", 160);
     return Immutable.map(numbers);
   }

@@ -184,6 +184,8 @@ public final class ProofTest {
     Claim.Pledge pledge = (Claim.Pledge) verify("dated pledge").claim();
     assertEquals(Optional.of(Instant.parse("2021-12-15T08:01:00Z")), pledge.activatedAt());
     assertEquals("示例登记机构", pledge.issuer());
+    Claim.Pledge assigned = (Claim.Pledge) verify("assigned pledge").claim();
+    assertEquals("工商银行", assigned.amendments().orElseThrow().formerPledgees().get(0).name());
     assertEquals(Optional.empty(), ((Claim.Pledge) verify("dated offer").claim()).activatedAt());
     Claim.Encumbrances search = (Claim.Encumbrances) verify("search with every claim").claim();
     assertEquals(

@@ -20,6 +20,12 @@ public sealed interface Claim {
   /** A quantity of one instrument. */
   record Allowances(String instrument, long tonnes) {}
 
+  /** An earlier lender, and the time at which it assigned the pledge. */
+  record FormerPledgee(String name, Instant assignedAt) {}
+
+  /** The amendments of a pledge. {@code count} includes repayments. */
+  record Amendments(long count, Instant latestAt, List<FormerPledgee> formerPledgees) {}
+
   /**
    * The state of a pledge. {@code stays} is the number of court freezes that block the collateral.
    * {@code activatedLogIndex} is 0 if the pledge has not been activated. {@code activatedAt} and
@@ -37,7 +43,8 @@ public sealed interface Claim {
       long stays,
       long activatedLogIndex,
       Optional<Instant> activatedAt,
-      String issuer)
+      String issuer,
+      Optional<Amendments> amendments)
       implements Claim {
     /** Creates a claim without an effective time or an issuing body. */
     public Pledge(
@@ -63,7 +70,8 @@ public sealed interface Claim {
           stays,
           activatedLogIndex,
           Optional.empty(),
-          "");
+          "",
+          Optional.empty());
     }
 
     /** Returns whether the pledge was in force. A released pledge has a valid certificate too. */

@@ -90,7 +90,7 @@ final class EventReader {
   private Claim claim() throws ProofException {
     return switch (u8()) {
       case 150 -> new Claim.NextPolicy(string());
-      case 151 -> pledge(false);
+      case 151 -> pledge(false, false);
       case 153 ->
           new Claim.Compliance(holder(), unsigned(), signed(), list(this::allowances), signed());
       case 154 ->
@@ -122,12 +122,13 @@ final class EventReader {
               figure(),
               figure());
       case 239 -> new Claim.Encumbrances(report());
-      case 247 -> pledge(true);
+      case 247 -> pledge(true, false);
+      case 169 -> pledge(true, true);
       default -> throw notACertificate();
     };
   }
 
-  private Claim pledge(boolean isDated) throws ProofException {
+  private Claim pledge(boolean isDated, boolean isAmended) throws ProofException {
     long id = unsigned();
     long account = unsigned();
     long bank = unsigned();
@@ -151,7 +152,15 @@ final class EventReader {
         stays,
         activated,
         isDated ? Optional.of(time()).filter(at -> !at.equals(Instant.EPOCH)) : Optional.empty(),
-        isDated ? string() : "");
+        isDated ? string() : "",
+        isAmended ? Optional.of(amendments()) : Optional.empty());
+  }
+
+  private Claim.Amendments amendments() throws ProofException {
+    long count = unsigned();
+    require(count >>> Integer.SIZE == 0);
+    return new Claim.Amendments(
+        count, time(), list(() -> new Claim.FormerPledgee(string(), time())));
   }
 
   private EncumbranceReport report() throws ProofException {

@@ -13,14 +13,11 @@ use crate::pledge::command::SubstitutionOffer;
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
 use crate::pledge::goods::Goods;
 use crate::pledge::offer::{Lines, OFFER_LIFE_LIMIT_MS};
-use crate::pledge::state::{Pledge, PledgeState, Substitution};
+use crate::pledge::state::{Pledge, RUNNING, Substitution};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{LedgerTime, PledgeId};
 use crate::validation::span;
-
-/// The states in which collateral may be substituted.
-const AMENDABLE: [PledgeState; 2] = [PledgeState::Active, PledgeState::MarginCall];
 
 impl Ledger {
     pub(super) fn offer_substitution(
@@ -31,7 +28,7 @@ impl Ledger {
         offer: &SubstitutionOffer,
     ) -> Result<Receipt, Rejection> {
         self.require_pledgor(actor, &*self.known_pledge(id)?)?;
-        let pledge = &*self.pledge_in(id, version, &AMENDABLE)?;
+        let pledge = &*self.pledge_in(id, version, &RUNNING)?;
         if pledge.substitution.is_some() {
             let message = messages::substitution_open(id.0);
             return Err(Rejection::new(Reason::SubstitutionOpen, FIELD, message));
@@ -41,6 +38,9 @@ impl Ledger {
             Outflow::of_collateral(pledge.pledgor, offer.instrument, offer.from, offer.quantity),
             FIELD,
         )?;
+        let reference = (offer.reference_price, offer.reference_date);
+        let (reference_price, reference_date) = self.current_reference(offer.instrument, reference);
+        let offer = &SubstitutionOffer { reference_price, reference_date, ..offer.clone() };
         self.check_substitution(pledge, offer).map_err(|rejection| rejection.inside("offer"))?;
         let SubstitutionOffer { instrument, quantity, from, .. } = *offer;
         let goods = Goods { account: pledge.pledgor, instrument, quantity };
@@ -98,7 +98,7 @@ impl Ledger {
         version: u32,
     ) -> Result<Receipt, Rejection> {
         require_pledgee(actor, &*self.known_pledge(id)?)?;
-        let pledge = &*self.pledge_in(id, version, &AMENDABLE)?;
+        let pledge = &*self.pledge_in(id, version, &RUNNING)?;
         let offer = open_substitution(pledge)?;
         require_no_stay(pledge)?;
         self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
@@ -145,7 +145,7 @@ impl Ledger {
         version: u32,
     ) -> Result<Receipt, Rejection> {
         self.require_decliner(actor, &*self.known_pledge(id)?)?;
-        open_substitution(&*self.pledge_in(id, version, &AMENDABLE)?)?;
+        open_substitution(&*self.pledge_in(id, version, &RUNNING)?)?;
 
         self.end_substitution(id);
         self.pledge_receipt(id)

@@ -1,0 +1,62 @@
+//! Describes the effects of an amendment of a pledge, and of the acceptance of a draft.
+
+use registry_client::proto::amend_pledge_request::Step;
+use registry_client::proto::{
+    AcceptDraftRequest, AmendPledgeRequest, ListPledgesRequest, VerifyPledgeRequest,
+};
+use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
+use registry_presentation::words::grouped;
+
+use super::EffectLookup;
+use crate::pledge::loan_view;
+
+impl EffectLookup<'_> {
+    pub(super) async fn amendment(&self, order: &AmendPledgeRequest) -> Effects {
+        let changes = match &order.step {
+            Some(Step::Amendment(of)) => loan_view::changes(of),
+            Some(Step::Repayment(_)) => Vec::new(),
+            Some(Step::Acceptance(_)) | None => {
+                return self.pending_amendment(order.pledge_id).await;
+            }
+        };
+        Ok([self.security(order.pledge_id).await?, changes].concat())
+    }
+
+    pub(super) async fn pending_amendment(&self, pledge_id: u64) -> Effects {
+        let request = VerifyPledgeRequest { pledge_id, consistency: self.global.consistency() };
+        let pledge = self.reads.verify_pledge(request).await?.pledge.unwrap_or_default();
+        let Some(pending) = pledge.amendment else {
+            return Ok(vec![sentence!(
+                "the approval will be rejected, because pledge {pledge_id} has no pending amendment"
+            )]);
+        };
+        let document = vec![sentence!("the pending amendment cites: {}", pending.document)];
+        Ok([self.security(pledge_id).await?, document, loan_view::changes(&pending)].concat())
+    }
+
+    pub(super) async fn draft_acceptance(&self, order: &AcceptDraftRequest) -> Effects {
+        let (bank, id) = (order.bank_id, order.draft_id);
+        let request = ListPledgesRequest {
+            pledgor_account: order.account_id,
+            pledgee_bank: bank,
+            page_size: 1,
+            consistency: self.global.consistency(),
+            ..Default::default()
+        };
+        let drafts = self.reads.list_pledges(request).await?.drafts;
+        let found = drafts.iter().find_map(|it| Some((it, it.draft.as_ref()?)));
+        let Some((open, draft)) = found.filter(|(_, draft)| draft.draft_id == id) else {
+            return Ok(vec![sentence!(
+                "the approval will be rejected, because draft {id} is not open"
+            )]);
+        };
+        let (tonnes, instrument) = (grouped(draft.quantity_tco2e), &draft.instrument);
+        let (yuan, date) = (grouped(&draft.principal_yuan), &draft.maturity_date);
+        let locked = sentence!(
+            "{tonnes} t of {instrument} are locked for a loan of {yuan} yuan from bank {bank} until \
+             {date}"
+        );
+        Ok(vec![locked, loan_view::draft_terms(open)])
+    }
+}
