@@ -66,7 +66,13 @@ impl Model {
         let party = contract.party(actor)?;
         let amendment = match step {
             AmendmentStep::Accept => return self.accept_amendment(party, id, version, None),
-            AmendmentStep::Propose(amendment) => Amendment::clone(amendment),
+            AmendmentStep::Propose(amendment) => {
+                let tenfold = amendment.principal.map_or(0, |it| i128::from(it.0) * 10);
+                if (1..contract.terms.principal.0.into()).contains(&tenfold) {
+                    return refuse(Reason::OutOfRange, "amendment.principal_yuan");
+                }
+                Amendment::clone(amendment)
+            }
             AmendmentStep::Repay { amount, document } => {
                 only(actor, &pledgee_of(&contract))?;
                 let left = self.seen_in(id, version, &RUNNING)?.terms.principal.0 - amount.0;

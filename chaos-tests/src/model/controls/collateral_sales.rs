@@ -44,8 +44,15 @@ impl Model {
         let Trade { seller, seller_bank: bank, instrument, .. } = sale.trade;
         let contract = self.contract(sale.pledge)?;
         self.refuse_stay(contract)?;
+        let is_repaid = contract.state == PledgeState::Released;
+        let debt = sale.share + if is_repaid { 0 } else { contract.terms.principal.0.into() };
+        let is_unsecured =
+            self.controls.ceilings.get(&sale.pledge).is_some_and(|it| debt > it.0.into());
         if sale.removed.is_some()
-            && (contract.claim > 0 || contract.pledgee != bank || contract.instrument != instrument)
+            && (is_unsecured
+                || contract.claim > 0
+                || contract.pledgee != bank
+                || contract.instrument != instrument)
         {
             return refuse(Reason::NotReversible, "trade_number");
         }

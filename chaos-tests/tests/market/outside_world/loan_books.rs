@@ -151,7 +151,7 @@ impl Books {
         let document = DOCUMENT.to_owned();
         let event = match (loan.freeze.take(), self.rng.below(24)) {
             (Some(freeze_id), _) => {
-                ensure_refused(self.bank(loan).release_whole_pledge(seen).await, "FROZEN")?;
+                ensure_refused(self.bank(loan).release_whole_pledge(seen).await, "COURT_STAY")?;
                 let lifting = proto::FreezeLifting { freeze_id, document };
                 return self.registry.decide(Command::FreezeLifting(lifting)).await;
             }

@@ -3,8 +3,8 @@
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::proto::{
-    GetConsentedObligationsRequest, ListConsentsReply, ListConsentsRequest, SetConsentReply,
-    SetConsentRequest, SetIntensityConsentRequest,
+    GetConsentedObligationsRequest, ListConsentsReply, ListConsentsRequest,
+    ListSearchConsentsRequest, SetConsentReply, SetConsentRequest, SetIntensityConsentRequest,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
@@ -130,7 +130,10 @@ impl ConsentCommand {
                         "the consent has ended: the bank can no longer see the firm's emissions"
                     }
                 };
-                Ok(scopes.set(parties, global, "").await?.with_headline(told.to_owned()))
+                let page = scopes.set(parties, global, "").await?.with_headline(told.to_owned());
+                // The consents have ended, so a failed read must not fail the command.
+                let left = parties.other_consents(global).await.unwrap_or_default();
+                Ok(left.into_iter().map(str::to_owned).fold(page, Page::note))
             }
             Self::List(list) => list.run(global).await,
             Self::Show(show) => show.run(global).await,
@@ -169,6 +172,23 @@ impl Scopes {
 }
 
 impl Parties {
+    /// Returns a sentence for each intensity or search consent that the bank still has.
+    async fn other_consents(&self, global: &Global) -> Result<Vec<&'static str>> {
+        let SetConsentRequest { account_id, bank_id, .. } = self.request(global, "").await?;
+        let reads = global.reads()?;
+        let request = ListConsentsRequest { account_id, bank_id, ..Default::default() };
+        let has_intensity = !reads.list_intensity_consents(request).await?.consents.is_empty();
+        let request = ListSearchConsentsRequest { account_id, bank_id, ..Default::default() };
+        let has_search =
+            reads.list_search_consents(request).await?.consents.iter().any(|it| it.in_force);
+        let left = [
+            has_intensity
+                .then_some("the bank still has your intensity consent: end it with --intensity"),
+            has_search.then_some("the bank still has your search consent: end it with --search"),
+        ];
+        Ok(left.into_iter().flatten().collect())
+    }
+
     pub(crate) async fn request(&self, global: &Global, until: &str) -> Result<SetConsentRequest> {
         Ok(SetConsentRequest {
             request_id: global.write_id(),

@@ -1,12 +1,16 @@
 //! Loans: drafts, amendments, agreed sales, a borrower's risks and waiting proceeds.
 
+use std::ops::RangeInclusive;
+
 use anyhow::Result;
 use registry_client::amount::parse_fen;
 use registry_client::proto::{
-    BorrowerRisks, ListBanksRequest, LoanParty, OpenDraft, Pledge, PledgeValue,
+    BorrowerRisks, GetObligationRequest, ListBanksRequest, LoanParty, OpenDraft, Pledge,
+    PledgeValue, PledgeWithValue,
 };
 use registry_presentation::sentence;
 use registry_presentation::words::grouped;
+use registry_support::text::plain;
 
 use super::action::Action;
 use super::item::{Findings, Item, List, Step};
@@ -34,8 +38,10 @@ pub(super) fn draft(open: &OpenDraft, role: Role) -> Option<Item> {
             )
         },
     );
-    let accept =
-        Action::new(&["pledge", "accept-draft"]).flag("bank", open.bank_id).flag("draft", id);
+    let accept = Action::new(&["pledge", "accept-draft"])
+        .flag("bank", open.bank_id)
+        .flag("draft", id)
+        .flag("from", "registered");
     let item = item.about(id).due(draft.expires_at_ms).with_details([loan_view::draft_terms(open)]);
     Some(item.with_actions(is_firm.then_some(accept)))
 }
@@ -49,15 +55,25 @@ pub(super) fn amendment(pledge: &Pledge, role: Role) -> Option<Item> {
         Role::Bank(_) => LoanParty::Assignee,
         _ => LoanParty::Firm,
     };
-    let (id, document) = (pledge.pledge_id, pending.document.clone());
+    let (id, document) = (pledge.pledge_id, plain(&pending.document));
     let parties = (pledge.pledgor_account, pledge.pledgee_bank);
     let list = List::by_turn(party == awaits);
     let item = Item::of_firm_and_bank(list, "pledge_amendment", parties, move |firm, bank| {
-        sentence!("an amendment of pledge {id} by {firm} to {bank} is pending ({document})")
+        sentence!(
+            "pledge {id} by {firm} to {bank} has a pending amendment, which cites “{document}”"
+        )
     });
     let next = (party != awaits).then(|| loan_view::next_step(pledge).to_owned());
     let item = item.about(id).due(pledge.amendment_expires_at_ms);
-    let item = item.with_details(loan_view::changes(pending).into_iter().chain(next));
+    let yuan = grouped(pledge.terms.as_ref().map_or("", |it| &it.principal_yuan));
+    let (tonnes, stays) = (grouped(pledge.quantity_tco2e), pledge.court_stays);
+    let now = [
+        Some(sentence!("{tonnes} t now secure a debt of {yuan} yuan")),
+        (stays > 0).then(|| "a court has frozen the collateral".to_owned()),
+    ];
+    let item =
+        item.with_details(now.into_iter().flatten()).with_details(loan_view::changes(pending));
+    let item = item.with_details(loan_view::low_claim(pledge).into_iter().chain(next));
     let agree = if party == LoanParty::Officers { "confirm-amendment" } else { "accept-amendment" };
     let may_decline = party != LoanParty::Firm || pending.claim_yuan.is_empty();
     let verbs = [(agree, party == awaits), ("decline-amendment", may_decline)];
@@ -74,8 +90,30 @@ pub(super) fn agreed_sale(pledge: &Pledge) -> Option<Item> {
     Some(item.about(pledge.pledge_id).due(pledge.sale_expires_at_ms))
 }
 
-/// Tells a lender about its borrower's risks, and a borrower about its remedies for a surrender.
-pub(super) fn risks(pledge: &Pledge, value: &PledgeValue, role: Role) -> Option<Item> {
+/// Reads the vintages that would meet a firm's coming shortfall.
+pub(super) async fn missing_vintages(
+    reader: &Reader,
+    pledges: &[PledgeWithValue],
+) -> Result<Option<RangeInclusive<u32>>> {
+    let mut years =
+        pledges.iter().filter_map(|it| Some(it.value.as_ref()?.risks.as_ref()?.surrender_year));
+    let (Role::Firm(account_id), Some(year)) = (reader.role, years.find(|year| *year > 0)) else {
+        return Ok(None);
+    };
+    let request =
+        GetObligationRequest { account_id, year, province: 0, consistency: reader.consistency };
+    let obligation = reader.reads.get_obligation(request).await?.obligation;
+    Ok(obligation.map(|it| it.first_vintage..=it.last_vintage))
+}
+
+/// Tells a lender about its borrower's risks. Tells a borrower its remedies, if the collateral is of
+/// one of the `missing` vintages.
+pub(super) fn risks(
+    pledge: &Pledge,
+    value: &PledgeValue,
+    role: Role,
+    missing: Option<&RangeInclusive<u32>>,
+) -> Option<Item> {
     let risks = value.risks.as_ref().filter(|it| **it != BorrowerRisks::default())?;
     let (id, due) = (pledge.pledge_id, end_of(&risks.surrender_deadline_date));
     let parties = (pledge.pledgor_account, pledge.pledgee_bank);
@@ -85,7 +123,8 @@ pub(super) fn risks(pledge: &Pledge, value: &PledgeValue, role: Role) -> Option<
         });
         return Some(item.about(id).due(due).with_details(loan_view::risks(risks)));
     }
-    let year = Some(risks.surrender_year).filter(|year| *year > 0)?;
+    let vintage = pledge.instrument.strip_prefix("CEA-")?.parse().ok()?;
+    let year = missing?.contains(&vintage).then_some(risks.surrender_year)?;
     let (missing, tonnes) =
         (grouped(risks.surrender_missing_tco2e), grouped(pledge.quantity_tco2e));
     let item = Item::of_firm_and_bank(List::ForMe, "pledged_shortfall", parties, move |_, bank| {
@@ -105,9 +144,10 @@ pub(super) fn risks(pledge: &Pledge, value: &PledgeValue, role: Role) -> Option<
         }));
         remedies.push("you can repay debt, so that the bank can release more".to_owned());
         let is_running = value.cover.is_some();
-        remedies.extend(
-            is_running.then(|| "you can offer other units with `pledge substitute`".to_owned()),
-        );
+        remedies.extend(is_running.then(|| {
+            "you can offer units that you cannot surrender instead, with `pledge substitute`"
+                .to_owned()
+        }));
     }
     Some(item.about(id).due(due).with_details(remedies))
 }

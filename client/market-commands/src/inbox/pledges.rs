@@ -35,6 +35,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     });
     let Entries { entries: listed, stamp, is_cut } = pledges.await?;
     let (role, now_ms) = (reader.role, reader.now_ms);
+    let missing = loans::missing_vintages(reader, &listed).await?;
     let mut entries = Vec::new();
     for PledgeWithValue { pledge, value } in listed {
         let pledge = pledge.unwrap_or_default();
@@ -46,7 +47,10 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         entries.push(OpenPledge { pledge, terms, value, has_low_claim, role, now_ms });
     }
     let pledges = Entries { entries, stamp, is_cut };
-    let mut findings = pledges.findings(|open| open.items());
+    let mut findings = pledges.findings(|open| {
+        let risks = loans::risks(&open.pledge, &open.value, role, missing.as_ref());
+        open.items().into_iter().chain(risks)
+    });
     if let Some((drafts, assignments)) = first_page.get() {
         findings.items.extend(drafts.iter().filter_map(|it| loans::draft(it, role)));
         let offered = assignments.iter().filter_map(|it| it.pledge.as_ref());
@@ -105,7 +109,6 @@ impl OpenPledge {
         if self.role != Role::Registry {
             let may_sell = self.pledge.sale_expires_at_ms > self.now_ms;
             items.extend(loans::agreed_sale(&self.pledge).filter(|_| may_sell));
-            items.extend(loans::risks(&self.pledge, &self.value, self.role));
             items.extend(self.substitution().into_iter().flatten());
             items.extend(self.has_low_claim.then(|| self.low_claim()));
         }

@@ -2,17 +2,23 @@
 
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use clap::{ArgGroup, Args};
 use registry_client::proto::amend_pledge_request::Step;
 use registry_client::proto::bank_order::Order as BankOrder;
+use registry_client::proto::event::What;
+use registry_client::proto::event_filter::About;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
-    AmendPledgeRequest, Amendment, PledgeReply, Repayment, VerifyPledgeRequest,
+    AmendPledgeRequest, Amendment, Consistency, EventFilter, PledgeAmended, PledgeReply, Repayment,
+    VerifyPledgeRequest,
 };
 use registry_command_context::global::Global;
 use registry_presentation::output::Page;
+use registry_presentation::say;
+use registry_presentation::words::{grouped, moment};
 use registry_support::date::Day;
+use registry_support::errors::Usage;
 
 use super::bank_order::page_or_propose;
 use super::party::hash_of;
@@ -127,7 +133,34 @@ impl Amend {
 }
 
 impl Repay {
+    /// Refuses a document that an earlier repayment has cited, because that would book it twice.
+    async fn check_is_new(&self, global: &Global) -> Result<()> {
+        let (reads, pledge_id) = (global.reads()?, self.seen.pledge);
+        let request = VerifyPledgeRequest { pledge_id, ..Default::default() };
+        let pledge = reads.verify_pledge(request).await.ok().and_then(|it| it.pledge);
+        // With any other version, the ledger refuses the request or repeats its first response.
+        if pledge.is_none_or(|it| it.version != self.seen.version || it.terms.is_none()) {
+            return Ok(());
+        }
+        let filter = EventFilter { about: Some(About::PledgeId(pledge_id)) };
+        let mut events = reads.all_events(0, Some(filter), Consistency::Linearizable);
+        while let Some(event) = events.next().await? {
+            if let Some(What::PledgeAmended(PledgeAmended { amendment: Some(of), .. })) = event.what
+                && of.document.trim() == self.document.trim()
+                && !of.principal_yuan.is_empty()
+            {
+                let (time, yuan) = (moment(event.ledger_time_ms), grouped(of.principal_yuan));
+                bail!(Usage(say!(
+                    "this document already changed the debt to {yuan} yuan at {time}; another \
+                     repayment needs its own document"
+                )));
+            }
+        }
+        Ok(())
+    }
+
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        self.check_is_new(global).await?;
         let (amount_yuan, document) = (self.amount.clone(), self.document.clone());
         send(global, &self.seen, Step::Repayment(Repayment { amount_yuan, document }), false).await
     }
@@ -187,5 +220,6 @@ async fn amended(global: &Global, reply: &PledgeReply) -> Page {
     let found = read.await.unwrap_or_default();
     let Some(pledge) = found.pledge.filter(|it| it.version == step.version) else { return page };
     let page = page.with_headline(loan_view::next_step(&pledge).to_owned());
+    let page = loan_view::low_claim(&pledge).into_iter().fold(page, Page::note);
     page.one(loan_view::debt(found.value.as_ref()))
 }

@@ -170,6 +170,9 @@ impl Verify {
             None => page,
         };
         let page = match is_withheld {
+            true if value.is_some_and(|it| !it.debt_yuan.is_empty()) => page.note(
+                "The loan's terms are withheld, because you are not a party to it.".to_owned(),
+            ),
             true => page.note(
                 "The loan's amounts and terms are withheld, because you are not a party to it."
                     .to_owned(),

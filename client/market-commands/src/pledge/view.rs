@@ -106,7 +106,11 @@ pub(crate) fn pledge(pledge: &Pledge, value: Option<&PledgeValue>) -> Record {
     // caller.
     let has_share = pledge.quantity_tco2e > 0 && pledge.terms.is_some();
     let loan_to_value_bp = has_share.then_some(value.loan_to_value_bp);
-    let offered = matches!(pledge.status(), PledgeStatus::Proposed | PledgeStatus::Accepted);
+    // An accepted draft is at version 1, and was never on offer.
+    let offered = matches!(
+        (pledge.status(), pledge.version),
+        (PledgeStatus::Proposed, _) | (PledgeStatus::Accepted, 2..)
+    );
     columns(
         pledge,
         &[

@@ -44,6 +44,9 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         match step {
             AmendmentStep::Propose(amendment) => {
+                let pledge = self.known_pledge(id)?;
+                self.party_of(actor, &pledge)?;
+                check_plausible_debt(amendment, pledge.terms.principal)?;
                 self.propose_amendment(actor, id, version, amendment)
             }
             AmendmentStep::Repay { amount, document } => {
@@ -348,6 +351,16 @@ impl Ledger {
         self.record(what, Vec::new());
         self.watch_pledge_now(id);
     }
+}
+
+/// Rejects a new debt below a tenth of the current debt. Somebody who typed 400 for 400万 would
+/// otherwise end all margin calls, and make nearly all the collateral releasable.
+fn check_plausible_debt(amendment: &Amendment, debt: Fen) -> Result<(), Rejection> {
+    if amendment.principal.is_some_and(|it| it.0 > 0 && it.0.saturating_mul(10) < debt.0) {
+        let message = messages::debt_probably_mistyped(debt);
+        return Err(Rejection::new(Reason::OutOfRange, "amendment.principal_yuan", message));
+    }
+    Ok(())
 }
 
 /// Returns the pending amendment, if the caller's `version` of the pledge already had it. Changes

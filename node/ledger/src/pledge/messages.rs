@@ -150,13 +150,16 @@ crate::messages! {
          is repaid in full, release the pledge";
     not_a_party(actor: Text, pledge: Integer) = "{actor} is not a party to pledge {pledge}";
     no_amendment(pledge: Integer) =
-        "pledge {pledge} has no pending amendment; it was decided, or a repayment or a release \
-         ended it";
+        "pledge {pledge} has no pending amendment; it was decided, or another change of the \
+         pledge ended it";
     amendment_awaits_other(pledge: Integer) =
         "the amendment of pledge {pledge} waits for another party";
     amendment_expired(pledge: Integer) =
         "the amendment of pledge {pledge} was proposed more than 30 days ago; propose it again";
     amendment_empty() = "an amendment must change at least one term";
+    debt_probably_mistyped(debt: Yuan) =
+        "the new debt is less than a tenth of the current {debt} yuan; if the firm has repaid that \
+         much, the lender records it as a repayment";
     default_with_terms() = "an early default cannot also change the loan's terms";
     early_default_pending(pledge: Integer) =
         "the lender has asked for an early default of pledge {pledge}; only the lender or the \
@@ -172,6 +175,9 @@ crate::messages! {
     beyond_agreed_sale(quantity: Integer, price: Yuan) =
         "the parties have agreed to sell at most {quantity} t more, for at least {price} yuan per \
          tonne";
+    restored_debt_unsecured(pledge: Integer) =
+        "the reversal would raise the debt of pledge {pledge} above its maximum secured amount; the \
+         parties must raise that amount first";
     loan_changed_since_sale(pledge: Integer) =
         "pledge {pledge} has another lender, other collateral or a default since this sale, so the \
          sale is final";

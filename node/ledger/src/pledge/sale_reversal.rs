@@ -45,8 +45,14 @@ impl Ledger {
         require_no_stay(pledge)?;
         let is_same_loan =
             (pledge.pledgee, pledge.instrument, pledge.claim.0) == (bank, trade.instrument, 0);
-        if !is_same_loan && self.pledge.agreed_sales.contains_key(&(date, trade.number.0)) {
+        let was_agreed = self.pledge.agreed_sales.contains_key(&(date, trade.number.0));
+        if was_agreed && !is_same_loan {
             let message = messages::loan_changed_since_sale(sale.pledge.0);
+            return Err(Rejection::new(Reason::NotReversible, TRADE, message));
+        }
+        let debt = pledge.debt().0.saturating_add(share.0);
+        if was_agreed && self.pledge_ceiling(sale.pledge).is_some_and(|it| it.0 < debt) {
+            let message = messages::restored_debt_unsecured(sale.pledge.0);
             return Err(Rejection::new(Reason::NotReversible, TRADE, message));
         }
         if self.claim_holder(sale.pledge) != sale.insurer {

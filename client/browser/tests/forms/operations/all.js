@@ -7,7 +7,7 @@ import { accounts, courtOrders, money } from './accounts.js';
 import { carryOver, documents, surrenders } from './compliance.js';
 import { BANK, EXCHANGE, OFFICER, PROVINCE, completed, json, mustHaveChoices, skipped } from './driver.js';
 import { emissions } from './emissions.js';
-import { locks, pledges, repos } from './financing.js';
+import { amendments, locks, pledges, repos } from './financing.js';
 import { intensity, undertakings } from './green-finance.js';
 import { persons } from './persons.js';
 import { searches } from './pledge-search.js';
@@ -20,6 +20,7 @@ export function operations() {
   it('books money', money);
   it('executes court orders', courtOrders);
   it('offers, changes and releases pledges', pledges);
+  it('drafts and amends loans', amendments);
   it('searches encumbrances with a consent', searches);
   it('opens and returns repos', repos);
   it('locks allowances for a clearing house', locks);

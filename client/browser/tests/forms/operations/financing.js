@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { serve } from '../../browser.js';
 import { byTwo, issue, market, until } from '../../cluster.js';
 import { INSTRUMENT as instrument, deposit, holder } from '../../market.js';
-import { BANK, DOCUMENT, EXCHANGE, OFFICER, REASON, booked, firm, listEvents, json, shows, skipped, steps, today } from './driver.js';
+import { BANK, DOCUMENT, EVIDENCE, EXCHANGE, OFFICER, REASON, booked, firm, listEvents, json, shows, skipped, steps, today } from './driver.js';
 import { holds, openFirm } from './firms.js';
 
 export const pledgeHas = (pledge, values) => shows(`pledge verify --pledge ${pledge}`, values);
@@ -68,10 +68,9 @@ export async function amendments(t) {
   await alone(BANK, 'pledge accept-amendment', { pledge }, pledgeHas(pledge, { warning_price_yuan: '18.00' }));
   await alone(firm(account), 'pledge propose-sale', { pledge, quantity: 100, 'lowest-price': 40, ...DOCUMENT }, booked('amendment_proposed'));
   await alone(BANK, 'pledge decline-amendment', { pledge }, booked('amendment_declined'));
-  const evidence = { name: '裁定.pdf', text: '破产裁定' };
-  await alone(BANK, 'pledge early-default', { pledge, claim: 8000, cause: '第十二条', evidence }, booked('amendment_proposed'));
+  await alone(BANK, 'pledge early-default', { pledge, claim: 8000, cause: '第十二条', evidence: EVIDENCE }, booked('amendment_proposed'));
   await approved(OFFICER, 'pledge confirm-amendment', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'DEFAULTED' }));
-  await alone(BANK, 'pledge release', { pledge, all: true }, pledgeHas(pledge, { status: 'RELEASED' }));
+  await approved(OFFICER, 'pledge court-release', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'RELEASED' }));
 }
 
 export async function repos(t) {

@@ -26,13 +26,19 @@ impl EffectLookup<'_> {
     pub(super) async fn pending_amendment(&self, pledge_id: u64) -> Effects {
         let request = VerifyPledgeRequest { pledge_id, consistency: self.global.consistency() };
         let pledge = self.reads.verify_pledge(request).await?.pledge.unwrap_or_default();
-        let Some(pending) = pledge.amendment else {
+        let Some(pending) = &pledge.amendment else {
             return Ok(vec![sentence!(
                 "the approval will be rejected, because pledge {pledge_id} has no pending amendment"
             )]);
         };
         let document = vec![sentence!("the pending amendment cites: {}", pending.document)];
-        Ok([self.security(pledge_id).await?, document, loan_view::changes(&pending)].concat())
+        Ok([
+            self.security(pledge_id).await?,
+            document,
+            loan_view::changes(pending),
+            Vec::from_iter(loan_view::low_claim(&pledge)),
+        ]
+        .concat())
     }
 
     pub(super) async fn draft_acceptance(&self, order: &AcceptDraftRequest) -> Effects {

@@ -31,7 +31,9 @@ fn reply(status: PledgeStatus, tonnes: i64, price_date: &str) -> ListPledgesRepl
         proceeds_yuan: "30000.00".into(),
         ..Default::default()
     };
+    let is_in_default = matches!(status, PledgeStatus::Defaulted | PledgeStatus::Enforcing);
     let value = PledgeValue {
+        debt_yuan: if is_in_default { "20000.00" } else { "45000.00" }.into(),
         price_yuan: "80.00".into(),
         price_date: price_date.into(),
         cover: Some(registry_client::proto::PledgeCover {

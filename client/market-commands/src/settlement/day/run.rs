@@ -69,7 +69,7 @@ impl Run {
                 look::compare(global, &self.date, &trades.rows, Part::Whole).await
             && let Some(first) = found.first.first()
         {
-            let advice = "the day was not changed. Correct the file. If the registry's trade is wrong, use \
+            let advice = "this command delivered nothing. Correct the file. If the registry's trade is wrong, use \
                           `day amend` before the delivery, or `day correct-trade` after it";
             let (told, place) = (first.told(), first.place(trades));
             return RejectionDetails { told, place, advice: advice.to_owned() }.beside(error);
