@@ -52,7 +52,7 @@ struct Books {
 async fn the_banks_loan_books_agree_with_the_registry_after_every_day() -> Result<()> {
     let seed = super::setting("WORLD_SEED")?.unwrap_or(1);
     let mut books = Box::new(Books {
-        registry: Box::pin(Registry::start()).await?,
+        registry: Box::pin(Registry::start("outside-world-loans")).await?,
         rng: Rng::new(seed),
         today: FIRST_DATE,
         price_fen: 4_300,

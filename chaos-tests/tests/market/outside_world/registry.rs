@@ -47,8 +47,8 @@ pub(super) struct Registry {
 }
 
 impl Registry {
-    pub(super) async fn start() -> Result<Self> {
-        let plan = scratch::plan("outside-world", Layout::SingleNode, |_| {})?;
+    pub(super) async fn start(name: &str) -> Result<Self> {
+        let plan = scratch::plan(name, Layout::SingleNode, |_| {})?;
         // The node follows each step of its clock, which is much faster than a restart.
         for path in plan.config_paths() {
             let config = fs::read_to_string(path)?;

@@ -43,7 +43,7 @@ impl World {
         let tonnes =
             (1..=FIRMS).map(|account| (account, OPENING_TONNES)).chain([(DEFAULTER, 0)]).collect();
         let mut world = Box::new(Self {
-            registry: Box::pin(Registry::start()).await?,
+            registry: Box::pin(Registry::start("outside-world")).await?,
             incidents,
             today: FIRST_DATE,
             unchecked: None,

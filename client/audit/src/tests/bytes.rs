@@ -51,7 +51,7 @@ fn bytes_that_are_not_the_only_encoding_are_refused() {
     let cases = [
         ("another format", with(0, &[3]), "format 3"),
         ("a salt that is missing", with(0, &[2]), "are left"),
-        ("an unknown kind", with(kind, &[255]), "kind of event 255 is unknown"),
+        ("an unknown kind", with(kind, &[0]), "kind of event 0 is unknown"),
         ("a number in two bytes", with(1, &[0x81, 0]), "shortest"),
         ("a number of 65 bits", with(1, &[&[0xff; 9][..], &[2]].concat()), "64 bits"),
         ("text that is no UTF-8", with(kind + 2, &[0xff]), "UTF-8"),

@@ -41,8 +41,9 @@ impl ConfirmInstruction {
             .with("bank_reference", request.bank_reference.as_str());
         let reply = match global.bank()?.confirm_instruction(request).await {
             Err(error) if error.is_rejected_with("PAYMENT_BOOKED") => {
-                let advice = "check the reference. If this payment was booked as a deposit, have \
-                              officers reverse that booking, and then confirm it again";
+                let advice = "compare that event's amount with this payment. If it is this payment, have \
+                              officers reverse it, and confirm again. If the bank has used the \
+                              reference for another payment, append @ and the date to it";
                 return Err(anyhow::Error::new(error).context(Advice(advice.to_owned())));
             }
             reply => reply?,

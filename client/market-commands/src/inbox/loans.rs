@@ -42,7 +42,7 @@ pub(super) fn draft(open: &OpenDraft, role: Role) -> Option<Item> {
         .flag("bank", open.bank_id)
         .flag("draft", id)
         .flag("from", "registered");
-    let item = item.about(id).due(draft.expires_at_ms).with_details([loan_view::draft_terms(open)]);
+    let item = item.about(id).due(draft.expires_at_ms).with_details(loan_view::draft_terms(open));
     Some(item.with_actions(is_firm.then_some(accept)))
 }
 
@@ -162,6 +162,10 @@ pub(super) async fn read_proceeds(reader: &Reader) -> Result<Findings> {
         let what = sentence!("{yuan} yuan from pledges wait for your bank to take them");
         let take = Action::new(&["pledge", "take-proceeds"]).flag("bank", bank.bank_id);
         Item::new(List::ForMe, "proceeds", what)
+            .with_details([
+                "this money has already lowered the debts, so record no repayment for it"
+                    .to_owned(),
+            ])
             .with_actions([take.flag("amount", &bank.proceeds_yuan)])
     });
     Ok(Findings { items: items.collect(), stamp: reply.stamp, ..Findings::default() })

@@ -3,11 +3,8 @@
 use std::sync::OnceLock;
 
 use anyhow::Result;
-use registry_client::proto::event::What;
-use registry_client::proto::event_filter::About;
 use registry_client::proto::{
-    EventFilter, ListEventsRequest, ListPledgesRequest, Pledge, PledgeStatus, PledgeTerms,
-    PledgeValue, PledgeWithValue,
+    ListPledgesRequest, Pledge, PledgeStatus, PledgeTerms, PledgeValue, PledgeWithValue,
 };
 use registry_presentation::sentence;
 use registry_presentation::words::{grouped, moment};
@@ -17,6 +14,7 @@ use super::item::{Findings, Item, List, Step};
 use super::loans;
 use super::reader::{Entries, PAGE_SIZE, Reader, Role, end_of};
 use crate::controls::effect::is_low_claim;
+use crate::pledge::history::is_taken_over;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let first_page = &OnceLock::new();
@@ -40,10 +38,15 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     for PledgeWithValue { pledge, value } in listed {
         let pledge = pledge.unwrap_or_default();
         let (terms, value) = (pledge.terms.clone().unwrap_or_default(), value.unwrap_or_default());
+        let is_taken_over = role != Role::Registry
+            && is_taken_over(&reader.reads, &pledge, reader.consistency.try_into()?).await?;
+        if is_taken_over && matches!(role, Role::Bank(_)) {
+            continue;
+        }
         let has_low_claim = role != Role::Registry
             && pledge.status() == PledgeStatus::Defaulted
             && is_low_claim(&pledge.claim_yuan, &terms.principal_yuan)
-            && !is_taken_over(reader, pledge.pledge_id).await?;
+            && !is_taken_over;
         entries.push(OpenPledge { pledge, terms, value, has_low_claim, role, now_ms });
     }
     let pledges = Entries { entries, stamp, is_cut };
@@ -58,23 +61,6 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     }
     findings.items.iter_mut().for_each(|item| item.is_about_pledge = true);
     Ok(findings)
-}
-
-/// Returns whether an insurer has taken the claim over, which makes the claim final. Only the
-/// pledge's history tells this to its parties.
-async fn is_taken_over(reader: &Reader, pledge_id: u64) -> Result<bool> {
-    let events = Entries::read(|after_event| async move {
-        let request = ListEventsRequest {
-            after_event,
-            page_size: PAGE_SIZE,
-            filter: Some(EventFilter { about: Some(About::PledgeId(pledge_id)) }),
-            consistency: reader.consistency,
-            ..Default::default()
-        };
-        let page = reader.reads.list_events(request).await?;
-        Ok((page.events, page.next_after_event, page.stamp))
-    });
-    Ok(events.await?.entries.iter().any(|it| matches!(it.what, Some(What::ClaimTakenOver(_)))))
 }
 
 /// A pledge that holds collateral, as the pledgor, the pledgee or an officer sees it.

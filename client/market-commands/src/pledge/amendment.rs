@@ -4,13 +4,15 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::{ArgGroup, Args};
+use registry_bank_statements::statement::normalise;
+use registry_client::ClientError;
+use registry_client::amount::parse_fen;
 use registry_client::proto::amend_pledge_request::Step;
 use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::event::What;
-use registry_client::proto::event_filter::About;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
-    AmendPledgeRequest, Amendment, Consistency, EventFilter, PledgeAmended, PledgeReply, Repayment,
+    AmendPledgeRequest, Amendment, Consistency, Event, PledgeAmended, PledgeReply, Repayment,
     VerifyPledgeRequest,
 };
 use registry_command_context::global::Global;
@@ -22,7 +24,7 @@ use registry_support::errors::Usage;
 
 use super::bank_order::page_or_propose;
 use super::party::hash_of;
-use super::{PledgeVersion, loan_view, stepped};
+use super::{PledgeVersion, history, loan_view, stepped};
 use crate::holder::order::{self, SecondPerson};
 
 #[derive(Debug, Args)]
@@ -133,36 +135,64 @@ impl Amend {
 }
 
 impl Repay {
-    /// Refuses a document that an earlier repayment has cited, because that would book it twice.
-    async fn check_is_new(&self, global: &Global) -> Result<()> {
-        let (reads, pledge_id) = (global.reads()?, self.seen.pledge);
-        let request = VerifyPledgeRequest { pledge_id, ..Default::default() };
-        let pledge = reads.verify_pledge(request).await.ok().and_then(|it| it.pledge);
-        // With any other version, the ledger refuses the request or repeats its first response.
-        if pledge.is_none_or(|it| it.version != self.seen.version || it.terms.is_none()) {
-            return Ok(());
-        }
-        let filter = EventFilter { about: Some(About::PledgeId(pledge_id)) };
-        let mut events = reads.all_events(0, Some(filter), Consistency::Linearizable);
-        while let Some(event) = events.next().await? {
-            if let Some(What::PledgeAmended(PledgeAmended { amendment: Some(of), .. })) = event.what
-                && of.document.trim() == self.document.trim()
-                && !of.principal_yuan.is_empty()
-            {
-                let (time, yuan) = (moment(event.ledger_time_ms), grouped(of.principal_yuan));
-                bail!(Usage(say!(
-                    "this document already changed the debt to {yuan} yuan at {time}; another \
-                     repayment needs its own document"
-                )));
+    /// Refuses a payment that has already lowered the debt: one with the same document, or the
+    /// proceeds of the latest sale.
+    fn check_is_new(&self, events: &[Event]) -> Result<()> {
+        let mut is_latest = true;
+        for event in events.iter().rev() {
+            let time = moment(event.ledger_time_ms);
+            match &event.what {
+                Some(What::ProceedsPaid(of))
+                    if is_latest
+                        && parse_fen(&of.amount_yuan).ok() == parse_fen(&self.amount).ok() =>
+                {
+                    bail!(Usage(say!(
+                        "a sale of collateral already lowered the debt by this amount at {time}; \
+                         record another payment of the same amount with `pledge amend --principal`"
+                    )));
+                }
+                Some(What::PledgeAmended(PledgeAmended { amendment: Some(of), .. }))
+                    if !of.principal_yuan.is_empty() =>
+                {
+                    is_latest = false;
+                    if normalise(&of.document) == normalise(&self.document) {
+                        let yuan = grouped(&of.principal_yuan);
+                        bail!(Usage(say!(
+                            "this document already changed the debt to {yuan} yuan at {time}; \
+                             another repayment needs its own document"
+                        )));
+                    }
+                }
+                _ => {}
             }
         }
         Ok(())
     }
 
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        self.check_is_new(global).await?;
+        let (reads, pledge_id) = (global.reads()?, self.seen.pledge);
+        let request = VerifyPledgeRequest { pledge_id, ..Default::default() };
+        let pledge = match reads.verify_pledge(request).await {
+            Err(ClientError::Rejected(_) | ClientError::Denied { .. }) => None,
+            reply => reply?.pledge,
+        };
+        // In every other case, the ledger refuses the request or repeats its first response.
+        let pledge = pledge.filter(|it| it.version == self.seen.version && it.terms.is_some());
+        if pledge.is_some() {
+            self.check_is_new(
+                &history::events(&reads, pledge_id, Consistency::Linearizable).await?,
+            )?;
+        }
         let (amount_yuan, document) = (self.amount.clone(), self.document.clone());
-        send(global, &self.seen, Step::Repayment(Repayment { amount_yuan, document }), false).await
+        let step = Step::Repayment(Repayment { amount_yuan, document });
+        let page = send(global, &self.seen, step, false).await?;
+        Ok(match pledge.and_then(|it| it.amendment) {
+            Some(_) => page.note(
+                "a repayment ends the pending amendment or early default: ask again if you need it"
+                    .to_owned(),
+            ),
+            None => page,
+        })
     }
 }
 

@@ -7,13 +7,15 @@ use registry_client::proto::{AcceptDraftRequest, PledgeTerms, ProposePledgeReque
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::duration::{self, Period};
 use registry_command_context::global::Global;
-use registry_command_context::own;
+use registry_command_context::{notes, own};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 
 use super::party::{Lines, Reference, Tonnes};
 use super::stepped;
+use crate::controls::effect::is_low_claim;
 use crate::holder::account::From;
 use crate::holder::order::{self, SecondPerson};
 
@@ -161,6 +163,11 @@ impl Draft {
             pledgee_bank: own::bank(None, global)?,
             ..self.loan.request(&self.tonnes, &self.lines, &Reference::default())
         };
+        if is_low_claim(&self.loan.principal, &self.loan.max_secured) {
+            notes::warn(&say!(
+                "the principal is less than a tenth of the maximum secured amount; if it is mistyped, draft the loan again"
+            ));
+        }
         let at = global.bank()?.draft_pledge(request).await?.stamp;
         let headline =
             "drafted, and nothing is locked yet: the firm accepts with `pledge accept-draft`";

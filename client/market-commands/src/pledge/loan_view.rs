@@ -157,16 +157,21 @@ pub(crate) fn draft(open: &OpenDraft) -> Record {
     columns(open, &parties).and(terms).narrowed_to(&[&parties[..], &TERMS[..5]].concat())
 }
 
-/// Returns the terms of a draft besides its collateral, principal and maturity, as a sentence.
-pub(crate) fn draft_terms(open: &OpenDraft) -> String {
+/// Returns the terms of a draft besides its collateral, principal and maturity, as sentences.
+pub(crate) fn draft_terms(open: &OpenDraft) -> Vec<String> {
     let draft = open.draft.clone().unwrap_or_default();
     let (contract, ceiling) = (draft.contract, grouped(&draft.max_secured_yuan));
     let (ratio, warning) = (draft.loan_to_value_bp, draft.warning_price_yuan);
     let hours = draft.cure_period_ms / 3_600_000;
-    sentence!(
+    let terms = sentence!(
         "contract {contract} secures at most {ceiling} yuan, with a loan-to-value ratio of {ratio} \
          basis points, a warning line of {warning} yuan and a cure period of {hours} hours"
-    )
+    );
+    let line = draft.disposal_price_yuan;
+    let disposal = parse_fen(&line)
+        .is_ok_and(|it| it > 0)
+        .then(|| sentence!("the contract has a disposal line of {line} yuan"));
+    [terms].into_iter().chain(disposal).collect()
 }
 
 /// Completes the sentence "it would …" for an order.

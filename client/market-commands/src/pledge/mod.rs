@@ -5,6 +5,7 @@ pub(crate) mod bank_order;
 mod borrower;
 mod contract;
 mod filing;
+pub(crate) mod history;
 pub(crate) mod insurer;
 pub(crate) mod loan_view;
 mod officer;
@@ -95,7 +96,7 @@ pub enum PledgeCommand {
     /// The other party has 30 days to run `pledge accept-amendment`. The collateral stays pledged,
     /// with its original date. A new amendment replaces a pending one.
     Amend(Box<amendment::Amend>),
-    /// Propose to sell collateral and repay the loan without a default (firm, bank).
+    /// Propose to repay a loan by selling collateral (firm, bank).
     ///
     /// After the other party has run `pledge accept-amendment`, the exchange has 30 days to settle
     /// sales with `pledge sell`.

@@ -3,8 +3,7 @@
 use anyhow::Result;
 use clap::Args;
 use registry_client::proto::event::What;
-use registry_client::proto::event_filter::About;
-use registry_client::proto::{Event, EventFilter, ListEventsRequest};
+use registry_client::proto::{Event, ListEventsRequest};
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
 use registry_command_context::operations;
@@ -13,7 +12,7 @@ use registry_presentation::views::stamp;
 use registry_presentation::words::BEIJING_TIME;
 
 use super::reads::{PledgeNumber, Verify};
-use super::story_view;
+use super::{history, story_view};
 
 /// How many events to read after a pledge event, in order to find the approval that caused it.
 const APPROVAL_SEARCH_EVENTS: u32 = 50;
@@ -44,10 +43,8 @@ impl Story {
 
 async fn steps(global: &Global, pledge: u64) -> Result<Vec<Record>, ClientError> {
     let reads = global.reads().map_err(|error| ClientError::Setup(error.to_string()))?;
-    let filter = EventFilter { about: Some(About::PledgeId(pledge)) };
-    let mut events = reads.all_events(0, Some(filter), global.freshness());
     let mut steps = Vec::new();
-    while let Some(event) = events.next().await? {
+    for event in history::events(&reads, pledge, global.freshness()).await? {
         let maker = maker(&reads, &event, global.consistency()).await?;
         steps.push(story_view::step(&event, maker.as_deref()));
     }

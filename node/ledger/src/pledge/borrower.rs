@@ -48,7 +48,7 @@ impl Ledger {
             let missing = owed.saturating_sub(position.usable.0);
             (missing > 0).then(|| UncoveredSurrender {
                 year: it.year,
-                deadline: self.surrender_terms(it.year).deadline,
+                deadline: self.surrender_terms_of(it, self.today()).deadline,
                 owed: Quantity(owed),
                 missing: Quantity(missing),
             })

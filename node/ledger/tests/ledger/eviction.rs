@@ -301,8 +301,9 @@ fn a_start_skips_finished_days_and_payments_once_they_have_summaries() {
     disk.evict(&mut world.ledger);
     let (started, skipped) = disk.start(&whole);
     // The finished day has one batch of trades and one page of statuses. The other records are the
-    // fixture's deposits, the two payments, two instructed payments and six latest receipts.
-    assert_eq!((skipped, started.entries_in_memory()), (2 + 21 + 4 + 6, 0));
+    // fixture's deposits, the two payments, two instructed payments, six latest receipts and
+    // two records for each of the 20 unmatched payments.
+    assert_eq!((skipped, started.entries_in_memory()), (2 + 21 + 4 + 6 + 40, 0));
     assert_eq!(
         (started.state_digest(), started.records()),
         (whole.state_digest(), whole.records())

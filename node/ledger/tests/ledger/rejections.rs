@@ -394,6 +394,8 @@ fn every_reason_of_the_rules_has_a_row() {
         Reason::ApplicationUsed, // likewise
         Reason::NotColleague,    // likewise
         Reason::MakerRevoked,    // the scenario a_revoked_makers_order_cannot_be_approved
+        Reason::NoAmendment,     // the scenario a_loan_is_repaid_extended_and_assigned
+        Reason::UnknownDraft,    // the scenario an_offer_outlives_a_close_that_still_covers_it
         // Of the cluster: cluster.rs.
         Reason::UnknownCity,
         Reason::UnknownNode,

@@ -67,9 +67,11 @@ impl Messages {
         let (tag, name, mut encoded) = (field.number().unsigned_abs(), field.name(), Vec::new());
         let content = match (field.r#type(), name) {
             // An order has no request id.
-            (Type::Message, "claim_payment" | "lock" | "claim_waiver" | "pledge_refusal") => {
-                self.without_request_id(field.type_name())
-            }
+            (
+                Type::Message,
+                "claim_payment" | "lock" | "draft_acceptance" | "pledge_amendment"
+                | "pledge_refusal",
+            ) => self.without_request_id(field.type_name()),
             (Type::Message, _) => self.full(field.type_name()),
             (Type::String, _) => text(name).into(),
             (Type::Bytes, "chunk") => self.full("registry.v1.TradeChunk"),

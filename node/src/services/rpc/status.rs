@@ -305,6 +305,7 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::UnknownEmissions
         | Reason::UnknownSurrender
         | Reason::UnknownPledge
+        | Reason::UnknownDraft
         | Reason::UnknownRestriction
         | Reason::UnknownOffset
         | Reason::UnknownAuction
@@ -457,7 +458,6 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::SubstitutionOpen
         | Reason::NoSubstitution
         | Reason::NoAmendment
-        | Reason::UnknownDraft
         | Reason::PositionAhead
         | Reason::PositionBeforeRecords
         | Reason::QuotaExceeded

@@ -134,10 +134,11 @@ impl Instructions {
         }
     }
 
-    /// Returns the open instruction that has an entry's amount, and is not later than the entry.
+    /// Returns the open instruction that has an entry's amount, and is not later than the entry. A
+    /// confirmation that no entry explains may be wrong, so its instruction counts as open.
     fn open_equal(&self, item: &Item<'_>) -> Option<&Unmatched> {
         self.unmatched.iter().find(|it| {
-            it.paid.is_none()
+            it.paid.is_none_or(|paid| (paid - item.entry.date).abs() <= DATE_ERROR)
                 && !it.number.is_empty()
                 && it.fen == item.entry.fen
                 && it.date <= item.entry.date

@@ -63,6 +63,6 @@ impl EffectLookup<'_> {
             "{tonnes} t of {instrument} are locked for a loan of {yuan} yuan from bank {bank} until \
              {date}"
         );
-        Ok(vec![locked, loan_view::draft_terms(open)])
+        Ok([vec![locked], loan_view::draft_terms(open)].concat())
     }
 }

@@ -9,7 +9,7 @@ mod workbook;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use clap::Args;
 use registry_client::ReadClient;
 use registry_client::proto::verify_pledges_reply::Outcome;
@@ -36,8 +36,7 @@ const NO_MARGIN_PRICE: &str = "Some collateral has no margin price yet, so the c
 const COURT_STAY: &str =
     "A court has frozen some collateral. Its value is still counted in the cover.";
 const LOW_CLAIM: &str = "A declared claim is far below its loan's principal, so the cover may be \
-     overstated. If the claim is mistaken, correct it with `pledge correct-claim`, unless an \
-     insurer has taken it over.";
+     overstated. If the claim is mistaken, correct it with `pledge correct-claim`.";
 
 #[derive(Debug, Args)]
 pub struct Portfolio {
@@ -94,7 +93,13 @@ impl Portfolio {
                 page_size: 1_000,
                 consistency: global.consistency(),
             };
-            let reply = reads.list_pledges(request).await?;
+            let mut reply = reads.list_pledges(request).await?;
+            for found in std::mem::take(&mut reply.pledges) {
+                let pledge = found.pledge.as_ref().context("the response contains no pledge")?;
+                if !super::history::is_taken_over(&reads, pledge, global.freshness()).await? {
+                    reply.pledges.push(found);
+                }
+            }
             after_pledge_id = reply.next_after_pledge_id;
             report.add_page(reply)?;
             if after_pledge_id == 0 {

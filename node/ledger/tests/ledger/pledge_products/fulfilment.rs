@@ -138,7 +138,10 @@ fn an_offer_is_postponed_for_each_rule_of_an_ordinary_offer() {
         (allocated(terms()).after([to_trading(EMPTY, Quantity(1))]), Reason::InsufficientHolding),
         (allocated(huge), Reason::InsufficientHolding),
         // One basis point of 43.06 is less than a fen.
-        (allocated(UndertakingTerms { disposal_bp: 1, ..terms() }), Reason::OutOfRange),
+        (
+            allocated(UndertakingTerms { warning_bp: 1, disposal_bp: 1, ..terms() }),
+            Reason::OutOfRange,
+        ),
     ] {
         assert_eq!(postponements(&mut world), [reason.code()]);
         assert_eq!(holding(&world, EMPTY, cea()).pledged, Quantity(0));
