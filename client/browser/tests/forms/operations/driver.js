@@ -23,8 +23,9 @@ export const skipped = new Set();
 
 /** A form omits the choices if their lookup fails, so the test must know which fields have choices. */
 const CHOSEN = /^(instrument|(seller-|buyer-)?bank|pledge|repo|lock|freeze|surrender|offset|withdrawal|proposal|restriction|application|cancellation|undertaking|corrects)$/;
-/** These fields name a new record, or a record of a list that the exchange may not read. */
-const isTyped = (who, command, name) => ['instrument register', 'undertaking make', 'bank open'].includes(command) || (who === EXCHANGE && ['restriction', 'pledge'].includes(name));
+/** These fields name a new record, or a record that the exchange's or a new lender's list lacks. */
+const isTyped = (who, command, name) => ['instrument register', 'undertaking make', 'bank open', 'pledge accept-amendment', 'pledge decline-amendment'].includes(command)
+  || (who === EXCHANGE && ['restriction', 'pledge'].includes(name));
 export const mustHaveChoices = (who, command, name) => (name === 'date' ? /^day (?!open|run)/.test(command) : CHOSEN.test(name) && !isTyped(who, command, name));
 
 /** The ledger writes these events when a deadline passes, without a request. */
