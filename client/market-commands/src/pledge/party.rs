@@ -223,7 +223,9 @@ impl Release {
                 let reply = global.bank()?.release_whole_pledge(request.clone()).await;
                 show_or_propose(global, reply, BankOrder::WholeRelease(request)).await
             }
-            None => bail!(Usage(say!("enter a quantity, or choose to release all the collateral"))),
+            None => bail!(Usage(say!(
+                "enter --quantity, or choose to release all the collateral with --all"
+            ))),
         }
     }
 }

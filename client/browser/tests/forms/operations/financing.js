@@ -40,7 +40,7 @@ export async function pledges(t) {
     await alone(firm(account), 'pledge substitute', substitute, pledged(2700));
     await alone(who, command, { pledge }, pledged(tonnes));
   }
-  // Every new pledge states its maximum secured amount, which nobody can change.
+  // Every new pledge states its maximum secured amount, so no court has to set one.
   skipped.add('pledge max-secured');
   // Neither an empty quantity nor a quantity of 0 releases everything.
   const site = await serve(t, BANK);
