@@ -167,7 +167,7 @@ impl Scopes {
             reply = search::client(global)?.set_search_consent(of_scope("search")).await?;
             scopes.push("search");
         }
-        Ok(consent_page(reply).one(Record::default().with("scopes", scopes)))
+        Ok(consent_page(reply).one(Record::default().with_detail("scopes", scopes)))
     }
 }
 
