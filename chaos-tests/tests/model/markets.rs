@@ -325,6 +325,9 @@ fn required_cases() -> Vec<&'static str> {
         Reason::NotSuspended,
         Reason::NotColleague,
         Reason::ApplicationUsed,
+        // Only the markets of `amendments` amend and draft loans.
+        Reason::NoAmendment,
+        Reason::UnknownDraft,
         // The node finds this before an approval reaches the log.
         Reason::MakerRevoked,
     ];

@@ -8,7 +8,7 @@ use registry_ledger::journal::{SealedEvent, Tree, leaf_hash};
 use registry_ledger::{
     AccountId, Answer, BrokenInvariant, CertificateSubject, ClusterCommand, Command,
     EncumbranceReport, Entry, InvariantReport, Ledger, PledgeFilter, PledgeId, ProofCommand,
-    Receipt,
+    Reason, Receipt,
 };
 
 use super::Reference;
@@ -316,6 +316,8 @@ impl Replay {
             (Answered::Refused(reason), Some(Answer { outcome: Err(rejection), .. })) => {
                 reason == rejection.reason.code()
             }
+            // Until an upgrade has finished, the leader keeps new commands out of the log.
+            (Answered::Refused(reason), None) => reason == Reason::RulesVersion.code(),
             // Nothing was applied, it was said.
             (Answered::Not, None) => true,
             _ => false,

@@ -31,6 +31,7 @@ impl Auditor {
             securities.chain(proceeds).for_each(|repay_by| *repay_by = latest.min(*repay_by));
         }
         self.holders.begin_restrictions_by(now_ms);
+        self.holders.date_usage_by(today);
         self.lists.date_entries_by(now_ms);
         self.controls.balances.reopen_days_from(today);
         self.cut_offs.reopen_days_from(today);

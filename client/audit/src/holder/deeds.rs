@@ -155,6 +155,13 @@ impl Holders {
         Ok(())
     }
 
+    /// Counts the usage of a later day as the usage of `today`, after ledger time was set back.
+    pub(crate) fn date_usage_by(&mut self, today: i64) {
+        for limited in self.limited.values_mut() {
+            limited.day = limited.day.min(today);
+        }
+    }
+
     /// Counts an event towards the account's daily limits, and returns the approval that must or
     /// may follow it. Returns `None` if the limits do not apply to this kind of event.
     ///
