@@ -1,18 +1,24 @@
 //! Amendments of a loan, agreed sales, and the contracts that banks draft.
 
 use registry_ledger::{
-    AccountId, Amendment, AmendmentStep, BankId, Command, Fen, FreePosition, LedgerTime, LoanParty,
-    PendingAmendment, PledgeCommand, PledgeDraft, PledgeId, PledgeOffer, PledgeState, PledgeTerms,
-    Price, Reason, Receipt, Trade,
+    AccountId, Amendment, AmendmentStep, BankId, Command, EarlierLoan, Fen, FreePosition,
+    LedgerTime, LoanParty, PendingAmendment, PledgeCommand, PledgeDraft, PledgeId, PledgeOffer,
+    PledgeState, PledgeTerms, Price, Quantity, Reason, Receipt, Trade,
 };
 
 use super::actors::{acts_for, institution, is_officer};
 use super::calendar::{DAY_MS, beijing_day, day_number};
 use super::pledge_steps::RUNNING;
 use super::pledges::{Contract, covered, only, only_pledgor, pledgee_of};
+use super::positions::fits;
+use super::registration::check_positive;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
 const LIFETIME_MS: i64 = 30 * DAY_MS;
+
+fn has_only_debt(of: &Amendment) -> bool {
+    Amendment { principal: None, document: String::new(), ..of.clone() } == Amendment::default()
+}
 
 impl Contract {
     /// The contract quantity follows the debt, rounded up, as far as the collateral goes.
@@ -20,6 +26,17 @@ impl Contract {
         let before = i128::from(self.terms.principal.0);
         let scaled = (self.agreed_tonnes * i128::from(fen) + before - 1) / before;
         (self.agreed_tonnes, self.terms.principal) = (scaled.min(self.tonnes), Fen(fen));
+    }
+
+    /// Returns the earlier loan, if this amendment only takes back a part of the last repayment.
+    fn corrected(&self, of: &Amendment) -> Option<EarlierLoan> {
+        self.loan.before_repayment.filter(|earlier| {
+            let possible = self.terms.principal.0 + 1..=earlier.principal.0;
+            has_only_debt(of)
+                && of.principal.is_some_and(|it| possible.contains(&it.0))
+                && earlier.instrument == self.instrument
+                && i128::from(earlier.quantity.0) <= self.tonnes
+        })
     }
 
     /// Ends the pending amendment and the agreed sale.
@@ -76,7 +93,10 @@ impl Model {
             AmendmentStep::Repay { amount, document } => {
                 only(actor, &pledgee_of(&contract))?;
                 let left = self.seen_in(id, version, &RUNNING)?.terms.principal.0 - amount.0;
-                if amount.0 <= 0 || left <= 0 {
+                check_positive(amount.0, "repayment.amount_yuan")?;
+                let shares = &contract.loan.sale_proceeds;
+                let mut runs = (1..=shares.len()).flat_map(|length| shares.windows(length));
+                if left <= 0 || runs.any(|run| run.iter().map(|it| it.0).sum::<i64>() == amount.0) {
                     return refuse(Reason::OutOfRange, "repayment.amount_yuan");
                 }
                 Amendment {
@@ -96,14 +116,20 @@ impl Model {
             self.seen_in(id, version, &RUNNING)?
         };
         contract.refuse_evasion(party)?;
-        let others = Amendment { principal: None, document: String::new(), ..amendment.clone() };
         let is_lower = amendment.principal.is_some_and(|it| it < contract.terms.principal);
         let next = match party {
             _ if is_default => Some(LoanParty::Officers),
             LoanParty::Firm => Some(LoanParty::Lender),
-            _ if is_lower && others == Amendment::default() => None,
+            _ if is_lower && has_only_debt(&amendment) => None,
             _ => Some(LoanParty::Firm),
         };
+        // The workload's texts have no full-width letters.
+        let plain = |text: &String| text.replace(' ', "").to_uppercase();
+        let mut documents = contract.loan.debt_documents.iter();
+        if next.is_none() && documents.any(|it| plain(it) == plain(&amendment.document)) {
+            self.note("amendment: repeated document");
+            return refuse(Reason::DocumentUsed, "document");
+        }
         let expires_at = LedgerTime(self.now.0 + LIFETIME_MS);
         self.pass_on(
             &contract,
@@ -145,10 +171,14 @@ impl Model {
         }
         document.map_or(Ok(()), |it| check_text(it, 200, "document"))?;
         let is_assignment = pending.amendment.assignee.is_some();
-        let changes_filing = is_assignment || self.raises_ceiling(id, &pending.amendment);
+        let is_blocked = self.refuse_stay(&contract).is_err()
+            || self.check_offer_may_bind(contract.pledgor, "").is_err();
+        let needs_officers = is_assignment
+            || self.raises_ceiling(id, &pending.amendment)
+            || (is_blocked && contract.corrected(&pending.amendment).is_some());
         let later = [
             (LoanParty::Assignee, is_assignment && !self.plants(Planted::AssigneeIsNotAsked)),
-            (LoanParty::Officers, changes_filing),
+            (LoanParty::Officers, needs_officers),
         ];
         let done = later.iter().position(|(it, _)| *it == party).map_or(0, |place| place + 1);
         let next = later[done..].iter().find(|(_, is_needed)| *is_needed).map(|(it, _)| *it);
@@ -184,7 +214,8 @@ impl Model {
         let (id, of, now) = (contract.id, pending.amendment.clone(), self.now);
         self.check_amendment(contract, &of)
             .map_err(|(reason, field)| (reason, format!("amendment.{field}")))?;
-        if of.principal.is_some_and(|it| it > contract.terms.principal)
+        let corrected = contract.corrected(&of);
+        if of.principal.is_some_and(|it| it > contract.terms.principal && corrected.is_none())
             || self.raises_ceiling(id, &of)
             || of.sale.is_some()
         {
@@ -200,8 +231,26 @@ impl Model {
             return self.put_in_default(id, claim);
         }
         self.controls.ceilings.extend(of.ceiling.map(|it| (id, it)));
+        if corrected.is_some() {
+            self.note("amendment: corrected repayment");
+        }
         let changed = self.change(id);
-        changed.owe(of.principal.unwrap_or(contract.terms.principal).0);
+        if let Some(debt) = of.principal {
+            let (principal, agreed) = corrected
+                .map_or((contract.terms.principal, contract.agreed_tonnes), |it| {
+                    (it.principal, it.contract_quantity.0.into())
+                });
+            (changed.terms.principal, changed.agreed_tonnes) = (principal, agreed);
+            changed.owe(debt.0);
+            let is_correctable = corrected.is_some() || (has_only_debt(&of) && debt < principal);
+            changed.loan.before_repayment = is_correctable.then(|| EarlierLoan {
+                principal,
+                contract_quantity: Quantity(fits(agreed)),
+                instrument: contract.instrument,
+                quantity: Quantity(fits(contract.tonnes)),
+            });
+            changed.loan.debt_documents.push(of.document.clone());
+        }
         changed.terms.maturity = of.maturity.unwrap_or(contract.terms.maturity);
         changed.terms.warning_price = of.warning_price.unwrap_or(contract.terms.warning_price);
         changed.terms.disposal_price = of.disposal_price.unwrap_or(contract.terms.disposal_price);
@@ -237,10 +286,11 @@ impl Model {
         if of.ceiling.unwrap_or(self.controls.ceilings[&contract.id]) < principal {
             return refuse(Reason::OutOfRange, "max_secured_yuan");
         }
-        if principal > terms.principal && self.fresh_close(contract.instrument).is_none() {
+        let is_new_debt = principal > terms.principal && contract.corrected(of).is_none();
+        if is_new_debt && self.fresh_close(contract.instrument).is_none() {
             return refuse(Reason::PriceStale, "principal_yuan");
         }
-        if principal > terms.principal
+        if is_new_debt
             && !covered(&PledgeTerms { principal, ..terms.clone() }, contract.tonnes, close)
         {
             return refuse(Reason::LtvExceeded, "principal_yuan");

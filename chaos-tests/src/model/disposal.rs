@@ -53,7 +53,8 @@ impl Model {
         if is_agreed {
             changed.owe(fits(due - share));
             changed.state = if share == due { PledgeState::Released } else { changed.state };
-            changed.loan.pending = None;
+            (changed.loan.pending, changed.loan.before_repayment) = (None, None);
+            changed.loan.sale_proceeds.push(Fen(fits(share)));
             changed.loan.sale.take_if(|(sale, _)| {
                 sale.quantity.0 -= trade.quantity.0;
                 done || sale.quantity.0 == 0

@@ -45,6 +45,7 @@ impl Model {
             loan_to_value_bp: rounded_up.and_then(|bp| u32::try_from(bp).ok()),
             ceiling: self.controls.ceilings.get(&contract.id).copied(),
             cover: self.margin_cover(contract),
+            is_taken_over: self.paying_insurer(contract.id).is_some(),
         }
     }
 

@@ -83,7 +83,9 @@ impl Contract {
         if self.state == PledgeState::Proposed {
             return Some(self.expires_at);
         }
-        self.other.map(|other| other.expires_at)
+        let pending = self.loan.pending.as_ref().map(|it| it.expires_at);
+        let ends = [self.other.map(|it| it.expires_at), pending, self.loan.sale.map(|it| it.1)];
+        ends.into_iter().flatten().min()
     }
 }
 
@@ -488,15 +490,22 @@ impl Model {
 
     /// Everything that nobody accepted in time.
     pub(super) fn expire_offers(&mut self) {
-        let over = self.pledges.contracts.clone();
+        let (over, now) = (self.pledges.contracts.clone(), self.now);
         for contract in over {
             if contract.offer_ends().is_none_or(|ends| ends > self.now) {
                 continue;
             }
             if contract.state == PledgeState::Proposed {
                 self.give_up(contract.id, PledgeState::Expired);
-            } else {
+            } else if contract.other.is_some_and(|it| it.expires_at <= now) {
                 self.give_up_other(contract.id);
+            }
+            let mut loan = contract.loan.clone();
+            loan.pending.take_if(|it| it.expires_at <= now);
+            loan.sale.take_if(|it| it.1 <= now);
+            if loan != contract.loan {
+                self.note("amendment: expired");
+                self.change(contract.id).loan = loan;
             }
         }
     }

@@ -18,6 +18,9 @@ fn the_model_and_the_auditor_agree_with_the_ledger_on_amended_loans() {
         "DraftAccepted",
         "AmendedPledgeCertified",
         "PledgedSold",
+        "amendment: corrected repayment",
+        "amendment: expired",
+        "amendment: repeated document",
     ];
     compare_and_audit(&kinds, Workload::with_amendments);
 }

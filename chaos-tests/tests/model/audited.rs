@@ -11,7 +11,7 @@ use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, Trade
 use registry_client::proto;
 use registry_ledger::{
     AccountId, Approval, Authority, CarryOverCommand, CertificateSubject, ClusterCommand, Command,
-    ControlsCommand, Date, Entry, FileCommand, HolderCommand, InclusiveCommand, Ledger,
+    ControlsCommand, Date, Entry, FileCommand, HolderCommand, InclusiveCommand, Ledger, LedgerTime,
     PledgeCommand, PledgeId, ProofCommand, ProvinceCode, RULES_KNOWN, Receipt, Recovery,
     Restricted, TradeKind, TradeRecord,
 };
@@ -95,6 +95,8 @@ struct Audited {
     changed_first: [bool; 2],
     /// The series and the number of each thing that the events have created.
     numbers: Vec<(&'static str, u64)>,
+    /// The time of each pledge's activation.
+    activations: BTreeMap<u64, LedgerTime>,
 }
 
 impl Audited {
@@ -110,6 +112,7 @@ impl Audited {
             signed: BTreeSet::new(),
             changed_first: [false; 2],
             numbers: Vec::new(),
+            activations: BTreeMap::new(),
         }
     }
 
@@ -152,7 +155,15 @@ impl Audited {
     }
 
     /// As the wire would have it: nothing that needs a checker without one.
-    fn play(&mut self, entry: Entry) {
+    fn play(&mut self, mut entry: Entry) {
+        // A node adds the time of activation, without which a certificate shows no amendments.
+        if let Command::Proof(ProofCommand::Certify(subject)) = &mut entry.command
+            && let CertificateSubject::Pledge(pledge) = *subject
+            && self.ledger.pledge(pledge).is_some_and(|it| it.loan.amendment_count > 0)
+        {
+            let activated_at = self.activations.get(&pledge.0).copied();
+            *subject = CertificateSubject::DatedPledge { pledge, activated_at };
+        }
         if !needs_checker(&entry.command) {
             self.apply(&entry);
             return;
@@ -251,6 +262,9 @@ impl Audited {
                 What::RequestSigned { operation, .. } => {
                     self.signed.insert(operation);
                     self.changed_first[0] |= is_of_earlier_version;
+                }
+                What::PledgeActivated { parties, .. } => {
+                    self.activations.insert(parties.pledge, LedgerTime(read.ledger_time_ms));
                 }
                 What::SubstitutionEnded { .. } => self.changed_first[1] |= signed.is_some(),
                 _ => {}

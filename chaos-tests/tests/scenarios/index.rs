@@ -158,6 +158,7 @@ topic! { inbox:
     an_unmet_margin_call_leads_to_a_default
     an_unreadable_inbox_is_not_shown_as_empty
     officers_are_warned_about_outdated_parameters
+    only_usable_collateral_has_remedies
 }
 
 topic! { inclusive:
@@ -210,11 +211,14 @@ topic! { pledges:
     a_slip_frees_no_collateral
     a_wrong_offer_changes_nothing
     a_wrong_order_of_the_officers_changes_nothing
+    a_wrong_repayment_is_corrected
     a_wrong_sale_of_collateral_changes_nothing
     a_wrong_step_of_a_party_changes_nothing
     an_enforcement_ends_by_payment_or_by_release
+    an_expired_amendment_leaves_its_pledge
     an_offer_outlives_a_close_that_still_covers_it
     more_collateral_cures_a_margin_call
+    proceeds_are_no_repayment
     the_margin_call_follows_the_debt
     two_staff_members_decide_for_a_bank
 }

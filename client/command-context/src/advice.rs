@@ -367,6 +367,9 @@ pub(crate) fn for_reason(
             "check the latest settled closing price: `instrument list`",
             "check the latest settled closing price: `price list`",
         ),
+        "COURT_STAY" if asked.role == "bank" => {
+            "a freeze also prevents a higher debt or maximum, and an agreed sale; ask the registry about the freeze"
+        }
         "COURT_STAY" | "ACCOUNT_FROZEN" | "UNKNOWN_FREEZE" => asked.either(
             &["registry", "auditor", "firm"],
             "list the court freezes: `freeze list`",
@@ -432,10 +435,7 @@ pub(crate) fn for_reason(
             "list the pending applications: `carry-over applications`"
         }
         "FIGURES_DIFFER" => "compare the figures with `carry-over limit`, and propose again",
-        "NO_CONSENT" => {
-            "ask the firm for its consent: `consent give` for its obligations, or \
-             `intensity-consent give` for certificates of intensity and of measures"
-        }
+        "NO_CONSENT" => "only the firm can let you see this, with `consent give`",
         "UNKNOWN_MEASURE" => "the firm finds the measure's number with `measure list`",
         "UNKNOWN_UNDERTAKING" => {
             "list the open undertakings with `undertaking list`; this undertaking may have ended \

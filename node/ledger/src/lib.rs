@@ -166,10 +166,11 @@ pub use parameters::{
 };
 pub use pledge::{
     AgreedSale, Amendment, AmendmentStep, BorrowerRisks, CURE_PERIOD_LIMIT_MS, DisclosureCommand,
-    Insurance, Loan, LoanParty, OFFER_LIFE_LIMIT_MS, PendingAmendment, Pledge, PledgeCommand,
-    PledgeCover, PledgeDraft, PledgeFilter, PledgeOffer, PledgePage, PledgeProductCommand,
-    PledgeRef, PledgeState, PledgeTerms, PledgeView, SearchConsent, Substitution,
-    SubstitutionOffer, UNDERTAKINGS_LIMIT, UncoveredSurrender, UndertakingTerms, VerificationCode,
+    EarlierLoan, Exposure, Insurance, Loan, LoanParty, OFFER_LIFE_LIMIT_MS, PendingAmendment,
+    Pledge, PledgeCommand, PledgeCover, PledgeDraft, PledgeFilter, PledgeOffer, PledgePage,
+    PledgeProductCommand, PledgeRef, PledgeState, PledgeTerms, PledgeView, PriceFall,
+    SearchConsent, Substitution, SubstitutionOffer, UNDERTAKINGS_LIMIT, UncoveredSurrender,
+    UndertakingTerms, VerificationCode,
 };
 pub use pre_trade::{
     Asset, FeedPosition, FeedUpdate, InstrumentLimits, ORDERS_PER_ACCOUNT_LIMIT, OrderReservation,

@@ -91,7 +91,10 @@ impl Model {
             contract.agreed_tonnes = contract.tonnes.min(contract.agreed_tonnes + removed);
             contract.state =
                 if contract.recognised() { contract.state } else { PledgeState::Active };
-            contract.loan.pending = None;
+            (contract.loan.pending, contract.loan.before_repayment) = (None, None);
+            let shares = &mut contract.loan.sale_proceeds;
+            let last = (0..shares.len()).rfind(|place| i128::from(shares[*place].0) == sale.share);
+            shares.remove(last.expect("the sale was noted"));
             return self.watch(sale.pledge);
         }
         if contract.state == PledgeState::Released {

@@ -1,8 +1,8 @@
 //! Amendments, agreed sales and drafts, mostly as their parties would send them.
 
 use registry_ledger::{
-    AgreedSale, Amendment, AmendmentStep, Command, Fen, FreePosition, LoanParty, PledgeCommand,
-    Price, Quantity,
+    AgreedSale, Amendment, AmendmentStep, CertificateSubject, Command, Fen, FreePosition,
+    LoanParty, PledgeCommand, Price, ProofCommand, Quantity,
 };
 
 use super::{Asked, Workload};
@@ -28,6 +28,10 @@ impl Workload {
             .some_of_kind(model, |it| RUNNING.contains(&it.state))
             .filter(|_| self.rng.chance(80));
         let (actor, command) = match (waiting, running) {
+            (None, Some(it)) if it.loan.amendment_count > 0 && self.rng.chance(20) => {
+                let certify = ProofCommand::Certify(CertificateSubject::Pledge(it.id));
+                return Some((pledgee_of(&it), Command::Proof(certify)));
+            }
             (Some(contract), _) => self.answer_amendment(model, &contract)?,
             (None, Some(contract)) => self.propose_amendment(model, &contract)?,
             (None, None) => self.draft_step(model)?,
@@ -79,10 +83,28 @@ impl Workload {
         let mut of = Amendment { document: self.text(200), ..Default::default() };
         let amend =
             |step| PledgeCommand::Amend { pledge: contract.id, version: contract.version, step };
+        if let Some(earlier) = contract.loan.before_repayment.filter(|_| self.rng.chance(40)) {
+            of.principal = Some(Fen(self.rng.between(debt, earlier.principal.0 + 1)));
+            return Some((pledgee_of(contract), amend(AmendmentStep::Propose(Box::new(of)))));
+        }
         for _ in 0..=u8::from(self.rng.chance(25)) {
             match self.rng.below(12) {
                 0 | 1 => {
-                    let (amount, document) = (Fen(self.rng.between(1, debt)), of.document);
+                    let sold = contract.loan.sale_proceeds.first().copied();
+                    let amount = sold.unwrap_or(Fen(self.rng.between(0, debt)));
+                    let document = of.document;
+                    if self.rng.chance(40) {
+                        let step = AmendmentStep::Repay {
+                            amount: Fen(1),
+                            document: document.to_lowercase(),
+                        };
+                        let again = PledgeCommand::Amend {
+                            pledge: contract.id,
+                            version: contract.version + 1,
+                            step,
+                        };
+                        self.queued.push((pledgee_of(contract), Command::Pledge(again)));
+                    }
                     return Some((
                         pledgee_of(contract),
                         amend(AmendmentStep::Repay { amount, document }),

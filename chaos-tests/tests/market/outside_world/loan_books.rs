@@ -158,6 +158,7 @@ impl Books {
             _ if loan.maturity + Duration::days(2) <= self.today => self.enforce(loan).await?,
             (_, 0 | 1) => {
                 let fen = self.rng.between(1, loan.debt_fen / 2);
+                let document = format!("receipt {}", seen.version);
                 let repayment = proto::Repayment { amount_yuan: format_fen(fen), document };
                 self.bank(loan).amend_pledge(request(loan, Step::Repayment(repayment))).await?;
                 loan.debt_fen -= fen;

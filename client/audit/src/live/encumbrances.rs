@@ -183,10 +183,9 @@ fn value(pledge: &Pledge, ceiling_fen: Option<i64>, books: &Books) -> wire::Pled
         price_date: known.last_close_date.map(|date| date.to_string()).unwrap_or_default(),
         value_yuan: format_fen(i64::try_from(value_fen).unwrap_or(i64::MAX)),
         loan_to_value_bp,
-        // The margin calls that follow from the cover are audited as events.
-        cover: None,
         debt_yuan: format_fen(if has_debt { pledge.due_fen() } else { 0 }),
-        risks: None,
+        // The margin calls that follow from the cover are audited as events.
+        ..Default::default()
     }
 }
 

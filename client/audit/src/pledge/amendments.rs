@@ -6,7 +6,7 @@ use crate::auditor::Auditor;
 use crate::controls::actors::{is_officer, principal};
 use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, same};
-use crate::journal::code::{LoanParty, RestrictionScope, beijing_days};
+use crate::journal::code::{Instrument, LoanParty, RestrictionScope, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::terms::{Amendment, PledgeParties};
 use crate::state::stored_books::kept;
@@ -24,11 +24,32 @@ pub(crate) struct Amendments {
     pub(crate) last_at_ms: i64,
     /// Each earlier pledgee, with the time of its assignment.
     pub(crate) former_pledgees: Vec<(u64, i64)>,
+    /// The debt, the contract quantity and the collateral before a repayment that was the latest
+    /// change of the debt.
+    pub(crate) before_repayment: Option<(i64, i64, (Instrument, i64))>,
 }
 
-kept!(Amendments: pending, sale, count, last_at_ms, former_pledgees);
+kept!(Amendments: pending, sale, count, last_at_ms, former_pledgees, before_repayment);
+
+/// Returns the new debt of an amendment that has no other term.
+fn only_debt(of: &Amendment) -> Option<i64> {
+    let debt_only = Amendment {
+        principal_fen: of.principal_fen,
+        document: of.document.clone(),
+        ..Default::default()
+    };
+    of.principal_fen.filter(|_| *of == debt_only)
+}
 
 impl Pledge {
+    /// Returns the debt and the contract quantity before a repayment that this amendment corrects.
+    fn corrected(&self, of: &Amendment) -> Option<(i64, i64)> {
+        let (earlier_fen, agreed_tonnes, (instrument, tonnes)) = self.amendments.before_repayment?;
+        let is_correction = (self.terms.principal_fen + 1..=earlier_fen).contains(&only_debt(of)?)
+            && (instrument == self.instrument && tonnes <= self.tonnes);
+        is_correction.then_some((earlier_fen, agreed_tonnes))
+    }
+
     fn invited_assignee(&self) -> Option<u64> {
         let (amendment, awaits, _) = self.amendments.pending.as_ref()?;
         amendment.assignee.filter(|_| *awaits >= LoanParty::Assignee)
@@ -54,7 +75,7 @@ impl Pledge {
         let before = i128::from(self.terms.principal_fen);
         let scaled = (i128::from(self.agreed_tonnes) * i128::from(fen) + before - 1) / before;
         self.agreed_tonnes = i64::try_from(scaled).unwrap_or(i64::MAX).min(self.tonnes);
-        self.terms.principal_fen = fen;
+        (self.terms.principal_fen, self.amendments.before_repayment) = (fen, None);
     }
 
     /// Checks that the lender asked for this early default, which officers now confirm.
@@ -85,7 +106,16 @@ impl Auditor {
                 holds("whether the amendment names its confirmation and its insurer", is_complete)?;
                 return self.apply_amendment(event.ledger_time_ms, parties, amendment);
             }
-            EventKind::AmendmentDeclined { parties, assignee } => {
+            EventKind::AmendmentDeclined { parties, assignee, expired: true } => {
+                let pledge = self.pledges.in_stage(parties, &RUNNING)?;
+                let (invited, state) = (pledge.invited_assignee(), &mut pledge.amendments);
+                let pending = state.pending.take_if(|it| it.2 <= event.ledger_time_ms);
+                let sale = state.sale.take_if(|it| it.2 <= event.ledger_time_ms);
+                let is_right =
+                    (pending.is_some() || sale.is_some()) && pending.and(invited) == *assignee;
+                holds("whether an amendment or an agreed sale has expired", is_right)?;
+            }
+            EventKind::AmendmentDeclined { parties, assignee, expired: false } => {
                 let pledge = self.pledges.in_stage(parties, &RUNNING)?;
                 let may_decline = pledge.party(acting).is_some_and(|party| {
                     party != LoanParty::Firm || !pledge.awaits_early_default()
@@ -119,6 +149,9 @@ impl Auditor {
             Some(Officers) => None,
             Some(Assignee) => Some(Officers),
             _ if of.assignee.is_some() => Some(Assignee),
+            _ if pledge.corrected(of).is_some() => {
+                self.check_unblocked(&pledge).err().map(|_| Officers)
+            }
             _ => raises_ceiling.then_some(Officers),
         };
         if let Some((pending, awaits, ends_ms)) = &pledge.amendments.pending
@@ -127,15 +160,10 @@ impl Auditor {
         {
             return Ok(*ends_ms);
         }
-        let debt_only = Amendment {
-            principal_fen: of.principal_fen,
-            document: of.document.clone(),
-            ..Default::default()
-        };
         let is_proposal = match (party, of.early_default) {
             (Some(Lender), Some(_)) => next == Some(Officers),
             (Some(Lender), None)
-                if *of == debt_only && of.principal_fen < Some(pledge.terms.principal_fen) =>
+                if only_debt(of).is_some_and(|fen| fen < pledge.terms.principal_fen) =>
             {
                 next.is_none()
             }
@@ -165,21 +193,22 @@ impl Auditor {
             && of.sale.is_none_or(|(tonnes, fen)| (1..=pledge.tonnes).contains(&tonnes) && fen > 0);
         holds("whether the amended terms are in their ranges", is_valid)?;
         of.maturity.map_or(Ok(()), |it| self.pledges.check_usable(event, pledge.instrument, it))?;
-        if debt_fen > terms.principal_fen {
+        let is_new_debt = debt_fen > terms.principal_fen && pledge.corrected(of).is_none();
+        if is_new_debt {
             let close_fen = fresh_close(event, &self.books, pledge.instrument)?;
             let is_covered = covers(terms, debt_fen, pledge.tonnes, close_fen);
             holds("whether the loan is within the agreed loan-to-value ratio", is_covered)?;
         }
-        if debt_fen > terms.principal_fen || of.ceiling_fen > ceiling_fen || of.sale.is_some() {
-            check_not_stayed(pledge)?;
-            unfrozen(&self.books, pledge.parties.pledgor)?;
-            self.holders.check_free(
-                pledge.parties.pledgor,
-                &[RestrictionScope::Units],
-                i64::MAX,
-            )?;
+        if is_new_debt || of.ceiling_fen > ceiling_fen || of.sale.is_some() {
+            self.check_unblocked(pledge)?;
         }
         Ok(())
+    }
+
+    fn check_unblocked(&self, pledge: &Pledge) -> CheckResult {
+        check_not_stayed(pledge)?;
+        unfrozen(&self.books, pledge.parties.pledgor)?;
+        self.holders.check_free(pledge.parties.pledgor, &[RestrictionScope::Units], i64::MAX)
     }
 
     fn apply_amendment(
@@ -190,7 +219,17 @@ impl Auditor {
     ) -> CheckResult<Vec<Awaited>> {
         self.controls.ceilings.extend(of.ceiling_fen.map(|fen| (parties.pledge, fen)));
         let pledge = self.pledges.get_mut(parties.pledge)?;
-        pledge.set_debt(of.principal_fen.unwrap_or(pledge.terms.principal_fen));
+        if let Some(fen) = of.principal_fen {
+            let corrected = pledge.corrected(of);
+            let (earlier_fen, agreed_tonnes) =
+                corrected.unwrap_or((pledge.terms.principal_fen, pledge.agreed_tonnes));
+            (pledge.terms.principal_fen, pledge.agreed_tonnes) = (earlier_fen, agreed_tonnes);
+            pledge.set_debt(fen);
+            if corrected.is_some() || only_debt(of).is_some_and(|_| fen < earlier_fen) {
+                let collateral = (pledge.instrument, pledge.tonnes);
+                pledge.amendments.before_repayment = Some((earlier_fen, agreed_tonnes, collateral));
+            }
+        }
         let (terms, state) = (&mut pledge.terms, &mut pledge.amendments);
         terms.maturity = of.maturity.unwrap_or(terms.maturity);
         terms.warning_price_fen = of.warning_price_fen.unwrap_or(terms.warning_price_fen);

@@ -118,7 +118,7 @@ topic_events! {
     }
     /// A pending amendment was declined. Without one, an agreed sale was withdrawn.
     199 AmendmentDeclined (Pledge, since 17, None, Alone) {
-        parties: PledgeParties, assignee: Option<u64>,
+        parties: PledgeParties, assignee: Option<u64>, expired: bool,
     }
     /// A bank drafted a contract for a firm.
     254 PledgeDrafted (Pledge, since 17, None, Alone) {

@@ -99,6 +99,7 @@ impl Pledges {
         // A release gave up the unpaid debt, so only the reversed share is owed again.
         let is_released = pledge.stage == Stage::Released;
         if let Some(removed) = removed {
+            pledge.amendments.before_repayment = None;
             pledge.terms.principal_fen =
                 fen + if is_released { 0 } else { pledge.terms.principal_fen };
             pledge.agreed_tonnes = pledge.agreed_tonnes.saturating_add(removed).min(pledge.tonnes);

@@ -17,7 +17,7 @@ use super::item::{Findings, Item, List, Step};
 use super::reader::{Reader, Role, end_of};
 use crate::pledge::loan_view;
 
-fn action(pledge: &Pledge, verb: &str) -> Action {
+pub(super) fn action(pledge: &Pledge, verb: &str) -> Action {
     Action::new(&["pledge", verb]).flag("pledge", pledge.pledge_id).flag("version", pledge.version)
 }
 

@@ -142,6 +142,13 @@ fn of_event(event: &Event) -> Option<Item> {
             let id = pledge(&of.pledge);
             ("loan_amended", sentence!("the loan under pledge {id} was amended at {time}"))
         }
+        What::AmendmentDeclined(of) if of.expired => {
+            let id = pledge(&of.pledge);
+            (
+                "request_expired",
+                sentence!("an amendment or an agreed sale of pledge {id} expired at {time}"),
+            )
+        }
         What::AmendmentDeclined(of) => {
             let id = pledge(&of.pledge);
             ("request_declined", sentence!("{actor} ended the amendment of pledge {id} at {time}"))

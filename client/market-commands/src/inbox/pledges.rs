@@ -14,7 +14,6 @@ use super::item::{Findings, Item, List, Step};
 use super::loans;
 use super::reader::{Entries, PAGE_SIZE, Reader, Role, end_of};
 use crate::controls::effect::is_low_claim;
-use crate::pledge::history::is_taken_over;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let first_page = &OnceLock::new();
@@ -26,6 +25,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
             after_pledge_id,
             page_size: PAGE_SIZE,
             consistency: reader.consistency,
+            ..Default::default()
         };
         let page = reader.reads.list_pledges(request).await?;
         first_page.get_or_init(|| (page.drafts, page.assignments));
@@ -38,15 +38,13 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     for PledgeWithValue { pledge, value } in listed {
         let pledge = pledge.unwrap_or_default();
         let (terms, value) = (pledge.terms.clone().unwrap_or_default(), value.unwrap_or_default());
-        let is_taken_over = role != Role::Registry
-            && is_taken_over(&reader.reads, &pledge, reader.consistency.try_into()?).await?;
-        if is_taken_over && matches!(role, Role::Bank(_)) {
+        if value.claim_taken_over && matches!(role, Role::Bank(_)) {
             continue;
         }
         let has_low_claim = role != Role::Registry
             && pledge.status() == PledgeStatus::Defaulted
             && is_low_claim(&pledge.claim_yuan, &terms.principal_yuan)
-            && !is_taken_over;
+            && !value.claim_taken_over;
         entries.push(OpenPledge { pledge, terms, value, has_low_claim, role, now_ms });
     }
     let pledges = Entries { entries, stamp, is_cut };
@@ -90,11 +88,9 @@ impl OpenPledge {
             (PledgeStatus::Enforcing, _) => vec![self.default()],
             _ => Vec::new(),
         };
-        let is_pending = self.pledge.amendment_expires_at_ms > self.now_ms;
-        items.extend(loans::amendment(&self.pledge, self.role).filter(|_| is_pending));
+        items.extend(loans::amendment(&self.pledge, self.role));
         if self.role != Role::Registry {
-            let may_sell = self.pledge.sale_expires_at_ms > self.now_ms;
-            items.extend(loans::agreed_sale(&self.pledge).filter(|_| may_sell));
+            items.extend(loans::agreed_sale(&self.pledge));
             items.extend(self.substitution().into_iter().flatten());
             items.extend(self.has_low_claim.then(|| self.low_claim()));
         }
@@ -117,8 +113,7 @@ impl OpenPledge {
     }
 
     fn action(&self, verb: &str) -> Action {
-        let Pledge { pledge_id, version, .. } = self.pledge;
-        Action::new(&["pledge", verb]).flag("pledge", pledge_id).flag("version", version)
+        loans::action(&self.pledge, verb)
     }
 
     /// Returns the pledge's number, its quantity, its instrument and the loan's principal.

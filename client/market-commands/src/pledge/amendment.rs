@@ -2,54 +2,45 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Result, bail};
-use clap::{ArgGroup, Args};
-use registry_bank_statements::statement::normalise;
-use registry_client::ClientError;
-use registry_client::amount::parse_fen;
+use anyhow::Result;
+use clap::Args;
 use registry_client::proto::amend_pledge_request::Step;
 use registry_client::proto::bank_order::Order as BankOrder;
-use registry_client::proto::event::What;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
-    AmendPledgeRequest, Amendment, Consistency, Event, PledgeAmended, PledgeReply, Repayment,
-    VerifyPledgeRequest,
+    AmendPledgeRequest, Amendment, PledgeReply, Repayment, VerifyPledgeReply, VerifyPledgeRequest,
 };
 use registry_command_context::global::Global;
 use registry_presentation::output::Page;
-use registry_presentation::say;
-use registry_presentation::words::{grouped, moment};
 use registry_support::date::Day;
-use registry_support::errors::Usage;
 
 use super::bank_order::page_or_propose;
 use super::party::hash_of;
-use super::{PledgeVersion, history, loan_view, stepped};
+use super::{PledgeVersion, loan_view, stepped};
 use crate::holder::order::{self, SecondPerson};
 
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("terms").required(true).multiple(true))]
 pub struct Amend {
     #[command(flatten)]
     seen: PledgeVersion,
     /// New outstanding debt, in yuan.
-    #[arg(long, value_name = "YUAN", group = "terms")]
+    #[arg(long, value_name = "YUAN")]
     principal: Option<String>,
     /// New maximum secured amount, in yuan. Registry officers must confirm a higher amount.
-    #[arg(long, value_name = "YUAN", group = "terms")]
+    #[arg(long, value_name = "YUAN")]
     max_secured: Option<String>,
     /// New day on which the loan is due, YYYY-MM-DD.
-    #[arg(long, group = "terms")]
+    #[arg(long)]
     maturity: Option<Day>,
     /// New warning line, in yuan per tonne.
-    #[arg(long, group = "terms")]
+    #[arg(long)]
     warning_price: Option<String>,
     /// New disposal line, in yuan per tonne. 0 removes the line.
-    #[arg(long, group = "terms")]
+    #[arg(long)]
     disposal_price: Option<String>,
     /// Code of the bank that takes the loan over. That bank must accept too, and registry officers
     /// must confirm.
-    #[arg(long, value_name = "BANK", group = "terms", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "BANK", value_parser = clap::value_parser!(u32).range(1..))]
     assign_to: Option<u32>,
     /// Reference of the agreement between the parties.
     ///
@@ -135,54 +126,10 @@ impl Amend {
 }
 
 impl Repay {
-    /// Refuses a payment that has already lowered the debt: one with the same document, or the
-    /// proceeds of the latest sale.
-    fn check_is_new(&self, events: &[Event]) -> Result<()> {
-        let mut is_latest = true;
-        for event in events.iter().rev() {
-            let time = moment(event.ledger_time_ms);
-            match &event.what {
-                Some(What::ProceedsPaid(of))
-                    if is_latest
-                        && parse_fen(&of.amount_yuan).ok() == parse_fen(&self.amount).ok() =>
-                {
-                    bail!(Usage(say!(
-                        "a sale of collateral already lowered the debt by this amount at {time}; \
-                         record another payment of the same amount with `pledge amend --principal`"
-                    )));
-                }
-                Some(What::PledgeAmended(PledgeAmended { amendment: Some(of), .. }))
-                    if !of.principal_yuan.is_empty() =>
-                {
-                    is_latest = false;
-                    if normalise(&of.document) == normalise(&self.document) {
-                        let yuan = grouped(&of.principal_yuan);
-                        bail!(Usage(say!(
-                            "this document already changed the debt to {yuan} yuan at {time}; \
-                             another repayment needs its own document"
-                        )));
-                    }
-                }
-                _ => {}
-            }
-        }
-        Ok(())
-    }
-
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let (reads, pledge_id) = (global.reads()?, self.seen.pledge);
-        let request = VerifyPledgeRequest { pledge_id, ..Default::default() };
-        let pledge = match reads.verify_pledge(request).await {
-            Err(ClientError::Rejected(_) | ClientError::Denied { .. }) => None,
-            reply => reply?.pledge,
-        };
-        // In every other case, the ledger refuses the request or repeats its first response.
-        let pledge = pledge.filter(|it| it.version == self.seen.version && it.terms.is_some());
-        if pledge.is_some() {
-            self.check_is_new(
-                &history::events(&reads, pledge_id, Consistency::Linearizable).await?,
-            )?;
-        }
+        // If the read fails, the write reports the cause.
+        let pledge = current(global, self.seen.pledge).await.pledge;
+        let pledge = pledge.filter(|it| it.version == self.seen.version);
         let (amount_yuan, document) = (self.amount.clone(), self.document.clone());
         let step = Step::Repayment(Repayment { amount_yuan, document });
         let page = send(global, &self.seen, step, false).await?;
@@ -245,11 +192,16 @@ async fn send(global: &Global, seen: &PledgeVersion, step: Step, propose: bool) 
 /// failed read only leaves these details out.
 async fn amended(global: &Global, reply: &PledgeReply) -> Page {
     let (page, step) = (stepped(reply), reply.pledge.unwrap_or_default());
-    let request = VerifyPledgeRequest { pledge_id: step.pledge_id, ..Default::default() };
-    let read = async { anyhow::Ok(global.reads()?.verify_pledge(request).await?) };
-    let found = read.await.unwrap_or_default();
+    let found = current(global, step.pledge_id).await;
     let Some(pledge) = found.pledge.filter(|it| it.version == step.version) else { return page };
     let page = page.with_headline(loan_view::next_step(&pledge).to_owned());
     let page = loan_view::low_claim(&pledge).into_iter().fold(page, Page::note);
     page.one(loan_view::debt(found.value.as_ref()))
+}
+
+/// Reads a pledge. The response is empty if the read fails.
+async fn current(global: &Global, pledge_id: u64) -> VerifyPledgeReply {
+    let request = VerifyPledgeRequest { pledge_id, ..Default::default() };
+    let read = async { anyhow::Ok(global.reads()?.verify_pledge(request).await?) };
+    read.await.unwrap_or_default()
 }

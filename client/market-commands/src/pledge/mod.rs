@@ -5,7 +5,6 @@ pub(crate) mod bank_order;
 mod borrower;
 mod contract;
 mod filing;
-pub(crate) mod history;
 pub(crate) mod insurer;
 pub(crate) mod loan_view;
 mod officer;
@@ -94,7 +93,8 @@ pub enum PledgeCommand {
     /// Propose a new debt, maturity, line or lender for a loan (firm, bank).
     ///
     /// The other party has 30 days to run `pledge accept-amendment`. The collateral stays pledged,
-    /// with its original date. A new amendment replaces a pending one.
+    /// with its original date. A new amendment replaces a pending one. If the lender only lowers
+    /// the debt, that takes effect at once.
     Amend(Box<amendment::Amend>),
     /// Propose to repay a loan by selling collateral (firm, bank).
     ///

@@ -192,6 +192,7 @@ impl List {
             after_pledge_id: self.after,
             page_size: self.page_size,
             consistency: global.consistency(),
+            ..Default::default()
         };
         let reply = global.reads()?.list_pledges(request).await?;
         let shown = |found: &PledgeWithValue| {

@@ -3,7 +3,8 @@
 use anyhow::Result;
 use clap::Args;
 use registry_client::proto::event::What;
-use registry_client::proto::{Event, ListEventsRequest};
+use registry_client::proto::event_filter::About;
+use registry_client::proto::{Event, EventFilter, ListEventsRequest};
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
 use registry_command_context::operations;
@@ -12,7 +13,7 @@ use registry_presentation::views::stamp;
 use registry_presentation::words::BEIJING_TIME;
 
 use super::reads::{PledgeNumber, Verify};
-use super::{history, story_view};
+use super::story_view;
 
 /// How many events to read after a pledge event, in order to find the approval that caused it.
 const APPROVAL_SEARCH_EVENTS: u32 = 50;
@@ -30,7 +31,7 @@ impl Story {
         let (pledge, (page, at)) = (self.pledge.id(), verify.look(global).await?);
         let page = match steps(global, pledge).await {
             Ok(steps) => page.told("steps", steps).note(BEIJING_TIME.to_owned()),
-            Err(error) if operations::is_not_authorised(&error) => page.note(
+            Err(error) if is_withheld(&error) => page.note(
                 "this pledge's history is not shown: only its parties, the registry and \
                  auditors may see it"
                     .to_owned(),
@@ -41,10 +42,18 @@ impl Story {
     }
 }
 
+/// The events of a verified pledge are unknown only to a caller that is not a party to it.
+fn is_withheld(error: &ClientError) -> bool {
+    operations::is_not_authorised(error)
+        || matches!(error, ClientError::Rejected(it) if it.reason == "UNKNOWN_PLEDGE")
+}
+
 async fn steps(global: &Global, pledge: u64) -> Result<Vec<Record>, ClientError> {
     let reads = global.reads().map_err(|error| ClientError::Setup(error.to_string()))?;
     let mut steps = Vec::new();
-    for event in history::events(&reads, pledge, global.freshness()).await? {
+    let filter = EventFilter { about: Some(About::PledgeId(pledge)) };
+    let mut events = reads.all_events(0, Some(filter), global.freshness());
+    while let Some(event) = events.next().await? {
         let maker = maker(&reads, &event, global.consistency()).await?;
         steps.push(story_view::step(&event, maker.as_deref()));
     }

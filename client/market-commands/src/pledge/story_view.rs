@@ -147,6 +147,9 @@ fn of_amendment(what: &What) -> Option<String> {
             say!("agreed to an amendment, which is not in effect yet ({})", document(&of.amendment))
         }
         What::PledgeAmended(of) => say!("the loan was amended ({})", document(&of.amendment)),
+        What::AmendmentDeclined(of) if of.expired => {
+            "the pending amendment or the agreed sale expired".to_owned()
+        }
         What::AmendmentDeclined(_) => {
             "the pending amendment or the agreed sale was ended".to_owned()
         }

@@ -2,6 +2,7 @@
 //! default.
 
 use super::check::FIELD;
+use super::repayment::remember;
 use super::{AgreedSale, Pledge, PledgeState, messages};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -36,6 +37,7 @@ impl Pledge {
     /// Lowers the debt by the lender's `share` of an agreed sale, after `sold` has left the collateral.
     pub(super) fn repay_from_sale(&mut self, sold: Quantity, share: Fen) {
         self.set_principal(Fen(self.terms.principal.0.saturating_sub(share.0)));
+        remember(&mut self.loan.sale_proceeds, share);
         if self.terms.principal.0 == 0 {
             self.state = PledgeState::Released;
         }
@@ -49,6 +51,10 @@ impl Pledge {
     pub(super) fn undo_repayment(&mut self, share: Fen, contract_quantity: Quantity) {
         // The rest of a released loan was repaid, so only the share is owed again.
         self.terms.principal = Fen(self.debt().0.saturating_add(share.0));
+        self.loan.before_repayment = None;
+        if let Some(place) = self.loan.sale_proceeds.iter().rposition(|it| *it == share) {
+            self.loan.sale_proceeds.remove(place);
+        }
         let restored = Quantity(self.contract_quantity.0.saturating_add(contract_quantity.0));
         self.contract_quantity = restored.min(self.quantity);
         if !self.state.is_open() {

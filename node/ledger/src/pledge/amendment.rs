@@ -9,7 +9,6 @@ use super::loan::{Amendment, LoanParty, PendingAmendment};
 use super::offer::{OFFER_LIFE_LIMIT_MS, check_disposal_price};
 use super::state::{Pledge, RUNNING};
 use super::{PledgeEvent, messages, record};
-use crate::cash::minus;
 use crate::holder::is_officer;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -51,16 +50,8 @@ impl Ledger {
             }
             AmendmentStep::Repay { amount, document } => {
                 require_pledgee(actor, &*self.known_pledge(id)?)?;
-                let debt = self.pledge_in(id, version, &RUNNING)?.terms.principal;
-                if !(1..debt.0).contains(&amount.0) {
-                    let message = messages::repayment_out_of_range(debt);
-                    return Err(Rejection::new(
-                        Reason::OutOfRange,
-                        "repayment.amount_yuan",
-                        message,
-                    ));
-                }
-                let (principal, document) = (Some(minus(debt, *amount)?), document.clone());
+                let debt = self.pledge_in(id, version, &RUNNING)?.debt_after(*amount)?;
+                let (principal, document) = (Some(debt), document.clone());
                 let amendment = Amendment { principal, document, ..Amendment::default() };
                 self.propose_amendment(actor, id, version, &amendment)
             }
@@ -110,8 +101,29 @@ impl Ledger {
                 pledge.loan.sale = None;
             }
         });
-        self.record(PledgeEvent::AmendmentDeclined { pledge, assignee }, Vec::new());
+        self.record(
+            PledgeEvent::AmendmentDeclined { pledge, assignee, has_expired: false },
+            Vec::new(),
+        );
         self.pledge_receipt(id)
+    }
+
+    /// Ends a pledge's pending amendment and its agreed sale, as far as they have expired.
+    pub(super) fn expire_agreements(&mut self, before: &Pledge) {
+        let now = self.now();
+        let has_expired = |it: &PendingAmendment| it.expires_at <= now;
+        self.change_pledge(before.id, |pledge| {
+            pledge.loan.pending.take_if(|it| has_expired(it));
+            pledge.loan.sale.take_if(|(_, ends)| *ends <= now);
+        });
+        let assignee = before
+            .invited_assignee()
+            .filter(|_| before.loan.pending.as_deref().is_some_and(has_expired));
+        let pledge = before.to_ref();
+        self.record(
+            PledgeEvent::AmendmentDeclined { pledge, assignee, has_expired: true },
+            Vec::new(),
+        );
     }
 
     fn party_of(&self, actor: &str, pledge: &Pledge) -> Result<LoanParty, Rejection> {
@@ -177,7 +189,10 @@ impl Ledger {
         let next = match party {
             _ if amendment.early_default.is_some() => Some(LoanParty::Officers),
             LoanParty::Firm => Some(LoanParty::Lender),
-            _ if is_repayment(amendment, &pledge) => None,
+            _ if pledge.is_repaid_by(amendment) => {
+                pledge.require_new_document(&amendment.document)?;
+                None
+            }
             LoanParty::Lender | LoanParty::Assignee | LoanParty::Officers => Some(LoanParty::Firm),
         };
         self.advance(&pledge, pending, next, "")
@@ -195,6 +210,10 @@ impl Ledger {
             LoanParty::Officers => None,
             LoanParty::Assignee => Some(LoanParty::Officers),
             _ if pending.amendment.assignee.is_some() => Some(LoanParty::Assignee),
+            // A wrong repayment must be correctable under a freeze, but other creditors are affected.
+            _ if pledge.corrected_by(&pending.amendment).is_some() => {
+                self.check_may_add_debt(pledge).is_err().then_some(LoanParty::Officers)
+            }
             LoanParty::Firm | LoanParty::Lender => (pending.amendment.ceiling
                 > self.pledge_ceiling(pledge.id))
             .then_some(LoanParty::Officers),
@@ -215,9 +234,8 @@ impl Ledger {
         self.check_amendment(pledge, &amendment).map_err(|it| it.inside("amendment"))?;
         let adds_debt = amendment.principal > Some(pledge.terms.principal)
             || amendment.ceiling > self.pledge_ceiling(id);
-        if adds_debt || amendment.sale.is_some() {
-            require_no_stay(pledge)?;
-            self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
+        if (adds_debt && pledge.corrected_by(&amendment).is_none()) || amendment.sale.is_some() {
+            self.check_may_add_debt(pledge)?;
         }
 
         match (next, amendment.early_default) {
@@ -237,6 +255,11 @@ impl Ledger {
             (None, None) => self.apply_amendment(pledge, amendment, confirmation),
         }
         self.pledge_receipt(id)
+    }
+
+    fn check_may_add_debt(&self, pledge: &Pledge) -> Result<(), Rejection> {
+        require_no_stay(pledge)?;
+        self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)
     }
 
     fn check_amendment(&self, pledge: &Pledge, of: &Amendment) -> Result<(), Rejection> {
@@ -291,7 +314,7 @@ impl Ledger {
     }
 
     /// Checks the debt against the maximum secured amount. A higher debt must also satisfy the
-    /// contract's loan-to-value ratio at the last close.
+    /// contract's loan-to-value ratio at the last close, unless it corrects a repayment.
     fn check_amended_debt(&self, pledge: &Pledge, of: &Amendment) -> Result<(), Rejection> {
         let principal = of.principal.unwrap_or(pledge.terms.principal);
         if principal.0 <= 0 {
@@ -300,7 +323,7 @@ impl Ledger {
         }
         let ceiling = of.ceiling.or(self.pledge_ceiling(pledge.id));
         super::ceiling::check_ceiling(ceiling.unwrap_or(pledge.terms.principal), principal)?;
-        if principal <= pledge.terms.principal {
+        if principal <= pledge.terms.principal || pledge.corrected_by(of).is_some() {
             return Ok(());
         }
         let known = self.known_instrument(pledge.instrument, FIELD)?;
@@ -320,7 +343,7 @@ impl Ledger {
     fn apply_amendment(&mut self, before: &Pledge, of: Amendment, confirmation: &str) {
         let (id, now) = (before.id, self.now());
         self.change_pledge(id, |pledge| {
-            pledge.set_principal(of.principal.unwrap_or(pledge.terms.principal));
+            pledge.amend_debt(&of);
             let Pledge { terms, loan, pledgee, .. } = pledge;
             terms.maturity = of.maturity.unwrap_or(terms.maturity);
             terms.warning_price = of.warning_price.unwrap_or(terms.warning_price);
@@ -390,11 +413,4 @@ fn require_no_early_default(party: LoanParty, pledge: &Pledge) -> Result<(), Rej
         return Err(Rejection::new(Reason::NotCounterparty, FIELD, message));
     }
     Ok(())
-}
-
-/// Returns whether an amendment only lowers the debt, which needs nobody but the lender.
-fn is_repayment(amendment: &Amendment, pledge: &Pledge) -> bool {
-    let Amendment { principal, document, .. } = amendment.clone();
-    principal.is_some_and(|it| it < pledge.terms.principal)
-        && *amendment == Amendment { principal, document, ..Amendment::default() }
 }

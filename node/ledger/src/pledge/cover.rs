@@ -10,7 +10,7 @@ use crate::types::{Date, DayState, Fen, PledgeId, Price, Quantity};
 /// Maximum age, in days, of a closing price that is used to value collateral.
 pub(super) const PRICE_LIFE_DAYS: i64 = 10;
 /// 100 per cent, in basis points.
-const WHOLE_BP: i128 = 10_000;
+pub(super) const WHOLE_BP: i128 = 10_000;
 
 /// A pledge with its current valuation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,6 +31,8 @@ pub struct PledgeView {
     pub ceiling: Option<Fen>,
     /// The cover of an offer, or of a pledge that is active or has a margin call.
     pub cover: Option<PledgeCover>,
+    /// Whether an insurer has paid the lender, and now holds the claim.
+    pub is_taken_over: bool,
 }
 
 /// The comparison that makes and ends margin calls. A figure that does not fit is `i64::MAX`.
@@ -62,11 +64,14 @@ impl Ledger {
     pub fn view_pledge(&self, pledge: &Pledge) -> Option<PledgeView> {
         let instrument = self.all_instruments().get(&pledge.instrument)?;
         let close = (instrument.last_close, instrument.last_close_date);
+        let (ceiling, is_taken_over) =
+            (self.pledge_ceiling(pledge.id), self.claim_holder(pledge.id).is_some());
         Some(PledgeView::new(
             pledge.clone(),
             close,
-            self.pledge_ceiling(pledge.id),
+            ceiling,
             self.pledge_cover(pledge),
+            is_taken_over,
         ))
     }
 
@@ -121,6 +126,7 @@ impl PledgeView {
         (price, price_date): (Price, Option<Date>),
         ceiling: Option<Fen>,
         cover: Option<PledgeCover>,
+        is_taken_over: bool,
     ) -> Self {
         let value = value(pledge.quantity, price);
         let lent = i128::from(pledge.terms.principal.0).saturating_mul(WHOLE_BP);
@@ -133,21 +139,22 @@ impl PledgeView {
             loan_to_value_bp,
             ceiling,
             cover,
+            is_taken_over,
         }
     }
 }
 
-fn capped(figure: i128) -> i64 {
+pub(super) fn capped(figure: i128) -> i64 {
     i64::try_from(figure).unwrap_or(i64::MAX)
 }
 
 /// Divides two figures that are not negative, and rounds up. Returns `None` if the divisor is zero.
-fn divide_up(dividend: i128, divisor: i128) -> Option<i128> {
+pub(super) fn divide_up(dividend: i128, divisor: i128) -> Option<i128> {
     dividend.checked_add(divisor.checked_sub(1)?)?.checked_div(divisor)
 }
 
 /// Returns the exact value in fen. The product of two 64-bit numbers always fits.
-fn value(quantity: Quantity, price: Price) -> i128 {
+pub(super) fn value(quantity: Quantity, price: Price) -> i128 {
     i128::from(quantity.0).saturating_mul(i128::from(price.0))
 }
 

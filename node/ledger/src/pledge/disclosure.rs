@@ -183,7 +183,13 @@ impl Ledger {
             .pledge_parties(id)
             .is_some_and(|it| it.pledgee != bank && !self.may_search(bank, it.pledgor, today));
         if is_hidden {
-            return Err(Rejection::new(Reason::NoConsent, FIELD, messages::pledge_private(id.0)));
+            let mut former =
+                self.open_pledge(id).into_iter().flat_map(|it| &it.loan.former_pledgees);
+            let message = match former.any(|(it, _)| *it == bank) {
+                true => messages::pledge_assigned_away(id.0, bank.0),
+                false => messages::pledge_private(id.0),
+            };
+            return Err(Rejection::new(Reason::NoConsent, FIELD, message));
         }
         Ok(())
     }

@@ -110,6 +110,10 @@ impl Ledger {
         let pledge = &*self.known_pledge(id)?;
         let agreed = pledge.loan.sale.filter(|(_, ends)| self.now() < *ends).map(|(sale, _)| sale);
         if agreed.is_none() {
+            if RUNNING.contains(&pledge.state) && !self.replays(OldRule::NoAgreedSales) {
+                let message = messages::sale_not_agreed(id.0);
+                return Err(Rejection::new(Reason::PledgeNotActive, FIELD, message));
+            }
             require_state(pledge, &[PledgeState::Enforcing])?;
         }
         require_no_stay(pledge)?;

@@ -249,6 +249,8 @@ topic_events! {
         pledge: PledgeRef,
         /// The bank that was asked to take the pledge over.
         assignee: Option<BankId>,
+        /// Whether nobody declined, and the event ends only what has expired.
+        has_expired: bool,
     }
     /// A bank drafted a contract for a firm.
     PledgeDrafted = 254 {
@@ -285,7 +287,7 @@ impl PledgeEvent {
                     [amendment.assignee.map(Subject::Pledgee), insurer.map(Subject::Account)];
                 pledge.subjects().into_iter().chain(others.into_iter().flatten()).collect()
             }
-            Self::AmendmentDeclined { pledge, assignee } => {
+            Self::AmendmentDeclined { pledge, assignee, .. } => {
                 pledge.subjects().into_iter().chain(assignee.map(Subject::Pledgee)).collect()
             }
             Self::PledgeAccepted { pledge }

@@ -2,7 +2,7 @@
 
 use super::state::{Pledge, PledgeState};
 use crate::encoding::stored::{stored_numbers, stored_struct};
-use crate::types::{BankId, Date, Fen, LedgerTime, Price, Quantity};
+use crate::types::{BankId, Date, Fen, InstrumentCode, LedgerTime, Price, Quantity};
 
 /// A change of a loan's terms. A term that is `None` stays as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -72,6 +72,21 @@ pub struct Loan {
     pub amended_at: LedgerTime,
     /// Each earlier pledgee with the time at which it assigned the pledge, oldest first.
     pub former_pledgees: Vec<(BankId, LedgerTime)>,
+    /// The documents of the latest amendments of the debt, oldest first.
+    pub debt_documents: Vec<String>,
+    /// The lender's shares of the latest agreed sales, oldest first.
+    pub sale_proceeds: Vec<Fen>,
+    /// Set if a repayment was the latest change of the debt.
+    pub before_repayment: Option<EarlierLoan>,
+}
+
+/// The figures of a loan before a repayment, from which a correction of that repayment starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct EarlierLoan {
+    pub principal: Fen,
+    pub contract_quantity: Quantity,
+    pub instrument: InstrumentCode,
+    pub quantity: Quantity,
 }
 
 stored_struct!(Amendment: principal, ceiling, maturity, warning_price, disposal_price, assignee, sale,
@@ -79,7 +94,17 @@ stored_struct!(Amendment: principal, ceiling, maturity, warning_price, disposal_
 stored_struct!(AgreedSale: quantity, lowest_price);
 stored_numbers!(LoanParty, "party of a loan": Firm = 1, Lender = 2, Assignee = 3, Officers = 4);
 stored_struct!(PendingAmendment: amendment, awaits, version, expires_at);
-stored_struct!(Loan: is_monitored, pending, sale, amendment_count, amended_at, former_pledgees);
+stored_struct!(Loan: is_monitored, pending, sale, amendment_count, amended_at, former_pledgees,
+    debt_documents, sale_proceeds, before_repayment);
+stored_struct!(EarlierLoan: principal, contract_quantity, instrument, quantity);
+
+impl Loan {
+    /// Returns the time at which the pending amendment or the agreed sale expires next.
+    pub(super) fn next_expiry(&self) -> Option<LedgerTime> {
+        let pending = self.pending.as_ref().map(|it| it.expires_at);
+        pending.into_iter().chain(self.sale.map(|(_, ends)| ends)).min()
+    }
+}
 
 impl Pledge {
     /// Returns the amount that the firm still owes. After a sale of all the collateral, that is the
@@ -115,6 +140,7 @@ impl Pledge {
         let scaled = agreed.saturating_mul(new).div_ceil(old.max(1));
         let scaled = Quantity(i64::try_from(scaled).unwrap_or(i64::MAX));
         self.contract_quantity = scaled.min(self.quantity);
+        self.loan.before_repayment.take_if(|_| principal != self.terms.principal);
         self.terms.principal = principal;
     }
 }

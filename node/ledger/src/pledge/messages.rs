@@ -150,12 +150,25 @@ crate::messages! {
          is repaid in full, release the pledge";
     not_a_party(actor: Text, pledge: Integer) = "{actor} is not a party to pledge {pledge}";
     no_amendment(pledge: Integer) =
-        "pledge {pledge} has no pending amendment; it was decided, or another change of the \
-         pledge ended it";
+        "pledge {pledge} has no pending amendment; it was decided, it expired after 30 days, or \
+         another change of the pledge ended it";
+    debt_document_used(pledge: Integer, debt: Yuan) =
+        "this document has already changed the debt of pledge {pledge}, which is now {debt} yuan; \
+         only a further payment is recorded, under its own document";
+    repaid_by_sale(amount: Yuan) =
+        "the sale of collateral has already lowered the debt by {amount} yuan; if the firm has paid \
+         the same amount again, record the new debt as an amendment";
+    sale_not_agreed(pledge: Integer) =
+        "pledge {pledge} is not under enforcement, and has no agreed sale; an agreed sale begins \
+         when both parties have accepted it, and lasts 30 days";
+    pledge_assigned_away(pledge: Integer, bank: Integer) =
+        "bank {bank} has assigned pledge {pledge} to another bank, and is no longer its lender; the \
+         bank's own list of events shows the history until then";
     amendment_awaits_other(pledge: Integer) =
         "the amendment of pledge {pledge} waits for another party";
     amendment_expired(pledge: Integer) =
         "the amendment of pledge {pledge} was proposed more than 30 days ago; propose it again";
+    invalid_price_fall() = "the price fall must be at most 10,000 basis points";
     amendment_empty() = "an amendment must change at least one term";
     debt_probably_mistyped(debt: Yuan) =
         "the new debt is less than a tenth of the current {debt} yuan; if the firm has repaid that \

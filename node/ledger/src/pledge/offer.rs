@@ -312,11 +312,18 @@ impl Ledger {
     }
 
     /// Ends up to `most` offers that have expired. These can be offers of a pledge or of substitute
-    /// collateral.
+    /// collateral, amendments and agreed sales.
     pub(crate) fn expire_offers(&mut self, most: usize) {
-        for id in self.pledge.pledges.ended_by(self.now(), most) {
-            match self.pledge(id).map(|pledge| pledge.state) {
-                Some(PledgeState::Proposed) => self.end_offer(id, PledgeState::Expired),
+        // A pledge stays due while another of its offers has expired too.
+        for _ in 0..most {
+            let Some(id) = self.pledge.pledges.first_ended_by(self.now()) else { return };
+            let has_expired =
+                |it: &Pledge| it.loan.next_expiry().is_some_and(|at| at <= self.now());
+            match self.open_pledge(id) {
+                Some(it) if it.state == PledgeState::Proposed => {
+                    self.end_offer(id, PledgeState::Expired)
+                }
+                Some(it) if has_expired(it) => self.expire_agreements(&it.clone()),
                 _ => self.end_substitution(id),
             }
         }

@@ -1,6 +1,6 @@
 //! Lists of pledges.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::cover::{PledgeCover, PledgeView};
 use super::state::{Pledge, PledgeFilter, PledgeRef};
@@ -18,6 +18,7 @@ pub struct PledgePage {
     closes: BTreeMap<InstrumentCode, (Price, Option<Date>)>,
     ceilings: BTreeMap<PledgeId, Fen>,
     covers: BTreeMap<PledgeId, PledgeCover>,
+    taken_over: BTreeSet<PledgeId>,
 }
 
 impl PledgePage {
@@ -36,7 +37,8 @@ impl PledgePage {
             let close = *self.closes.get(&pledge.instrument)?;
             let ceiling = self.ceilings.get(&pledge.id).copied();
             let cover = self.covers.get(&pledge.id).copied();
-            Some(PledgeView::new(pledge, close, ceiling, cover))
+            let is_taken_over = self.taken_over.contains(&pledge.id);
+            Some(PledgeView::new(pledge, close, ceiling, cover, is_taken_over))
         };
         Ok(self.pledges.read()?.into_iter().filter_map(view).collect())
     }
@@ -73,6 +75,7 @@ impl Ledger {
             closes: closes.map(|(code, it)| (*code, (it.last_close, it.last_close_date))).collect(),
             ceilings: ids.iter().filter_map(|id| Some((*id, self.pledge_ceiling(*id)?))).collect(),
             covers: ids.iter().filter_map(cover).collect(),
+            taken_over: ids.iter().copied().filter(|id| self.claim_holder(*id).is_some()).collect(),
         }
     }
 

@@ -238,21 +238,13 @@ impl Pledge {
         [(self.instrument, self.quantity)].into_iter().chain(offered)
     }
 
-    /// Returns the time at which the open offer expires, if there is one. This is either the offer
-    /// of the pledge itself, or an offer of substitute collateral.
+    /// Returns the next expiry of the pledge's own offer, of substitute collateral, of a pending
+    /// amendment or of an agreed sale.
     fn offer_ends(&self) -> Option<LedgerTime> {
-        match self.state {
-            PledgeState::Proposed => Some(self.expires_at),
-            PledgeState::Accepted
-            | PledgeState::Active
-            | PledgeState::MarginCall
-            | PledgeState::Defaulted
-            | PledgeState::Enforcing
-            | PledgeState::Disposed
-            | PledgeState::Released
-            | PledgeState::Declined
-            | PledgeState::Expired => self.substitution.map(|offer| offer.expires_at),
+        if self.state == PledgeState::Proposed {
+            return Some(self.expires_at);
         }
+        self.substitution.map(|it| it.expires_at).into_iter().chain(self.loan.next_expiry()).min()
     }
 }
 
@@ -276,9 +268,8 @@ impl Pledges {
         self.offered.first().map(|(ends, _)| *ends)
     }
 
-    pub(crate) fn ended_by(&self, now: LedgerTime, most: usize) -> Vec<PledgeId> {
-        let ended = self.offered.iter().take_while(|(ends, _)| *ends <= now);
-        ended.map(|(_, id)| *id).take(most).collect()
+    pub(super) fn first_ended_by(&self, now: LedgerTime) -> Option<PledgeId> {
+        self.offered.first().filter(|(ends, _)| *ends <= now).map(|(_, id)| *id)
     }
 
     /// Iterates over the open pledges in order, optionally of one pledgor only.

@@ -261,6 +261,8 @@ old_rules! {
         MarginCallsIgnoreDebt,
         /// An offer needed a disposal line and the very last close, and told the lender nothing.
         OffersAreStrict,
+        /// Collateral was sold only under enforcement.
+        NoAgreedSales,
         /// A payment between banks had no number, and leading zeros made a bank reference new.
         PaymentsAreUnnumbered,
         /// A bank's named staff could give up security without a colleague.

@@ -42,6 +42,7 @@ mod parameters;
 mod payments;
 mod pledge;
 mod pledge_deadlines;
+mod pledge_exposure;
 mod pledge_filing;
 mod pledge_payment;
 mod pledge_products;

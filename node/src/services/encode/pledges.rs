@@ -78,7 +78,9 @@ pub(in crate::services) fn value(view: &PledgeView) -> proto::PledgeValue {
         max_secured_yuan: view.ceiling.map(format_yuan).unwrap_or_default(),
         cover: view.cover.as_ref().map(cover),
         debt_yuan: format_yuan(view.pledge.debt()),
+        claim_taken_over: view.is_taken_over,
         risks: None,
+        exposure: None,
     }
 }
 

@@ -1,7 +1,9 @@
-//! Converts amendments, drafts and a borrower's risks to proto messages.
+//! Converts amendments, drafts, exposures and a borrower's risks to proto messages.
 
 use registry_ledger::amount::{format_price, format_yuan};
-use registry_ledger::{Amendment, BankId, BorrowerRisks, LedgerTime, LoanParty, PledgeDraft};
+use registry_ledger::{
+    Amendment, BankId, BorrowerRisks, Exposure, Fen, LedgerTime, LoanParty, PledgeDraft,
+};
 use registry_proto::registry as proto;
 
 use crate::services::encode::wire_field::{OnWire, on_wire};
@@ -45,6 +47,15 @@ on_wire! {
         cure_period_ms: of.terms.cure_period_ms,
         expires_at_ms: of.expires_at.0,
     });
+    Exposure => proto::PledgeExposure: |of| proto::PledgeExposure {
+        cover_percent: percent(of.cover_bp),
+        uncovered_yuan: of.uncovered.on_wire(),
+        value_after_fall_yuan: of.value_after_fall.on_wire(),
+        uncovered_after_fall_yuan: of.uncovered_after_fall.on_wire(),
+        fall_to_warning_percent: percent(of.fall_to_warning_bp),
+        top_up_yuan: of.top_up.map(format_yuan).unwrap_or_default(),
+        top_up_tco2e: of.top_up_quantity.map_or(0, |it| it.0),
+    };
     BorrowerRisks => proto::BorrowerRisks: |of| proto::BorrowerRisks {
         account_frozen: of.is_frozen,
         account_restricted: of.is_restricted,
@@ -55,4 +66,9 @@ on_wire! {
         surrender_owed_tco2e: of.surrender.map_or(0, |it| it.owed.0),
         surrender_missing_tco2e: of.surrender.map_or(0, |it| it.missing.0),
     };
+}
+
+/// Formats basis points as a percentage, which has two decimals like an amount of yuan.
+fn percent(bp: Option<i64>) -> String {
+    bp.map(Fen).map(format_yuan).unwrap_or_default()
 }

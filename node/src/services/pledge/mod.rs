@@ -8,8 +8,8 @@ use std::pin::Pin;
 
 use futures::{Stream, StreamExt as _};
 use registry_ledger::{
-    FreezeId, Ledger, PledgeFilter, PledgeId, PledgeRef, PledgeView, Reason, Rejection, SearchText,
-    VerificationCode,
+    FreezeId, Ledger, PledgeFilter, PledgeId, PledgeRef, PledgeView, PriceFall, Reason, Rejection,
+    SearchText, VerificationCode,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_service_server::PledgeService;
@@ -112,6 +112,8 @@ impl PledgeService for Pledges {
         let caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
+        let fall = message.fall.map(|it| PriceFall::new(it.fall_bp, "fall.fall_bp")).transpose();
+        let fall = fall.map_err(|refused| status::rejected(&refused))?;
         let read = |ledger: &Ledger| {
             let (filter, after) = (filter(&message)?, PledgeId(message.after_pledge_id));
             let mut ids = ledger.pledge_ids_after(filter, after, limit + 1);
@@ -123,7 +125,7 @@ impl PledgeService for Pledges {
         };
         let (stamp, (page, more, mut risks, (drafts, assignments), margin_basis)) =
             self.0.read(message.consistency, read).await?;
-        let shown = |view: &PledgeView| with_value(view, risks.remove(&view.pledge.id));
+        let shown = |view: &PledgeView| with_value(view, risks.remove(&view.pledge.id), fall);
         let pledges: Vec<_> = self.0.read_pledges(page).await?.iter().map(shown).collect();
         let last = pledges.last().and_then(|last| last.pledge.as_ref());
         let last = last.map_or(0, |last| last.pledge_id);
@@ -269,8 +271,13 @@ async fn verify(
     })
 }
 
-fn with_value(view: &PledgeView, risks: Option<proto::BorrowerRisks>) -> proto::PledgeWithValue {
-    let value = Some(proto::PledgeValue { risks, ..pledges::value(view) });
+fn with_value(
+    view: &PledgeView,
+    risks: Option<proto::BorrowerRisks>,
+    fall: Option<PriceFall>,
+) -> proto::PledgeWithValue {
+    let exposure = fall.map(|it| view.exposure(it).on_wire());
+    let value = Some(proto::PledgeValue { risks, exposure, ..pledges::value(view) });
     proto::PledgeWithValue { pledge: Some(pledges::pledge(&view.pledge)), value }
 }
 
@@ -288,7 +295,7 @@ fn offers(
     let invited = filter.pledgee.into_iter().flat_map(|bank| ledger.assignments_to(bank));
     let invited = invited.filter(|it| filter.pledgor.is_none_or(|own| own == it.pledgor));
     let views = invited.take(ASSIGNMENTS_LIMIT).filter_map(|it| ledger.view_pledge(it));
-    (drafts.collect(), views.map(|view| with_value(&view, None)).collect())
+    (drafts.collect(), views.map(|view| with_value(&view, None, None)).collect())
 }
 
 fn filter(message: &proto::ListPledgesRequest) -> Result<PledgeFilter, Rejection> {
@@ -346,7 +353,7 @@ events! {
         pledge: pledge, quantity_tco2e: quantity, amendment: amendment, insurer_account_id: insurer,
         confirmation: confirmation
     };
-    AmendmentDeclined { pledge: pledge, assignee_bank: assignee };
+    AmendmentDeclined { pledge: pledge, assignee_bank: assignee, expired: has_expired };
     PledgeDrafted { account_id: account, bank_id: bank, draft: draft };
     DraftAccepted { account_id: account, bank_id: bank, pledge_id: pledge };
 

@@ -310,7 +310,7 @@ fn may_read(reader: Audience, what: &EventKind) -> bool {
                 || (awaits.follows_both_parties() && amendment.assignee.as_ref().is_some_and(is_bank)) =>
                 AmendmentProposed { pledge quantity amendment awaits };
             is_party(pledge) || assignee.as_ref().is_some_and(is_bank) =>
-                AmendmentDeclined { pledge assignee };
+                AmendmentDeclined { pledge assignee has_expired };
             is_party(pledge) || amendment.assignee.as_ref().is_some_and(is_bank)
                 || insurer.as_ref().is_some_and(holds) =>
                 PledgeAmended { pledge quantity amendment insurer confirmation };

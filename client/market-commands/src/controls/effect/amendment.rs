@@ -14,8 +14,17 @@ use crate::pledge::loan_view;
 impl EffectLookup<'_> {
     pub(super) async fn amendment(&self, order: &AmendPledgeRequest) -> Effects {
         let changes = match &order.step {
-            Some(Step::Amendment(of)) => loan_view::changes(of),
-            Some(Step::Repayment(_)) => Vec::new(),
+            Some(Step::Amendment(of)) => {
+                let at_once =
+                    "if the lender only lowers the debt, the approval takes effect at once";
+                let at_once = (!of.principal_yuan.is_empty()).then(|| at_once.to_owned());
+                loan_view::changes(of).into_iter().chain(at_once).collect()
+            }
+            Some(Step::Repayment(of)) => vec![sentence!(
+                "the approval lowers the debt by {} yuan at once, which ends a pending amendment and \
+                 can end a margin call",
+                grouped(&of.amount_yuan)
+            )],
             Some(Step::Acceptance(_)) | None => {
                 return self.pending_amendment(order.pledge_id).await;
             }

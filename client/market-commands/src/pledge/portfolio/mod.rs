@@ -9,12 +9,13 @@ mod workbook;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use clap::Args;
 use registry_client::ReadClient;
+use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::verify_pledges_reply::Outcome;
 use registry_client::proto::{
-    Consistency, ListPledgesReply, ListPledgesRequest, PledgeStatus, Stamp,
+    AssumedFall, Consistency, ListPledgesReply, ListPledgesRequest, PledgeStatus, Stamp,
 };
 use registry_client::sample::BEIJING;
 use registry_command_context::global::Global;
@@ -25,7 +26,7 @@ use registry_presentation::views::stamp;
 use registry_support::output_file::{self, Audience};
 use time::{Duration, OffsetDateTime};
 
-use self::loan::{Fall, Loan};
+use self::loan::Loan;
 
 /// The greatest age of a price on which the registry lets a contract be based.
 const PRICE_LIFE: Duration = Duration::days(10);
@@ -44,19 +45,27 @@ pub struct Portfolio {
     #[arg(long)]
     bank: Option<u32>,
     /// Assumed fall of all prices in per cent, from 0 to 100, with at most two decimals.
-    #[arg(long, value_name = "PERCENT", default_value = "10", value_parser = Fall::parse)]
-    fall: Fall,
+    #[arg(long, value_name = "PERCENT", default_value = "10", value_parser = percentage)]
+    fall: u32,
     /// Workbook to write instead of showing the entries. Its name must end in .xlsx. A workbook is
     /// always confirmed by a quorum, even with --stale-ok.
     #[arg(long, value_name = "FILE", value_parser = files::workbook_name)]
     out: Option<PathBuf>,
 }
 
+/// Parses a percentage into basis points.
+fn percentage(text: &str) -> Result<u32, &'static str> {
+    match parse_fen(text.strip_suffix(['%', '％']).unwrap_or(text)).map(u32::try_from) {
+        Ok(Ok(bp @ ..=10_000)) => Ok(bp),
+        _ => Err("the price fall must be a percentage from 0 to 100, such as 12.5"),
+    }
+}
+
 /// The valuation of all loans of one bank.
 #[derive(Debug, Default)]
 struct Report {
     bank: u32,
-    fall: Fall,
+    fall_percent: String,
     loans: Vec<Loan>,
     offer_count: usize,
     warnings: BTreeSet<&'static str>,
@@ -82,7 +91,8 @@ impl Portfolio {
 
     async fn read(&self, global: &Global) -> Result<Report> {
         let (bank, reads) = (own::bank(self.bank, global)?, global.reads()?);
-        let mut report = Report { bank, fall: self.fall, ..Report::default() };
+        let mut report =
+            Report { bank, fall_percent: format_fen(self.fall.into()), ..Report::default() };
         let mut after_pledge_id = 0;
         loop {
             let request = ListPledgesRequest {
@@ -92,19 +102,16 @@ impl Portfolio {
                 after_pledge_id,
                 page_size: 1_000,
                 consistency: global.consistency(),
+                fall: Some(AssumedFall { fall_bp: self.fall }),
             };
-            let mut reply = reads.list_pledges(request).await?;
-            for found in std::mem::take(&mut reply.pledges) {
-                let pledge = found.pledge.as_ref().context("the response contains no pledge")?;
-                if !super::history::is_taken_over(&reads, pledge, global.freshness()).await? {
-                    reply.pledges.push(found);
-                }
-            }
+            let reply = reads.list_pledges(request).await?;
             after_pledge_id = reply.next_after_pledge_id;
             report.add_page(reply)?;
             if after_pledge_id == 0 {
                 // Loans in default have no distance, and therefore come first.
-                report.loans.sort_by_key(|loan| loan.margin.and_then(|margin| margin.distance_bp));
+                report
+                    .loans
+                    .sort_by_cached_key(|it| parse_fen(&it.exposure.fall_to_warning_percent).ok());
                 report.name_pledgors(&reads, global.freshness()).await?;
                 return Ok(report);
             }
@@ -138,7 +145,11 @@ impl Report {
         let is_old = |date: &str| !date.is_empty() && date < oldest_date.as_str();
         let basis = reply.margin_basis.as_ref().filter(|basis| basis.uses_margin_prices);
         for entry in reply.pledges {
-            let pledge = entry.pledge.unwrap_or_default();
+            let (pledge, value) =
+                (entry.pledge.unwrap_or_default(), entry.value.unwrap_or_default());
+            if value.claim_taken_over {
+                continue;
+            }
             if matches!(pledge.status(), PledgeStatus::Proposed | PledgeStatus::Accepted) {
                 self.offer_count += 1;
                 continue;
@@ -146,13 +157,13 @@ impl Report {
             let margin_price = basis.and_then(|basis| {
                 basis.prices.iter().find(|of| of.instrument == pledge.instrument)
             });
-            let loan = Loan::new(pledge, entry.value.unwrap_or_default(), margin_price, self.fall)?;
+            let loan = Loan::new(pledge, value, margin_price)?;
             let warnings = [
-                (is_old(&loan.close.date) || is_old(&loan.margin_price.date), OLD_PRICE),
-                (loan.close.date.is_empty(), NO_CLOSE),
+                (is_old(&loan.value.price_date) || is_old(&loan.margin_price.date), OLD_PRICE),
+                (loan.value.price_date.is_empty(), NO_CLOSE),
                 (basis.is_some() && margin_price.is_none(), NO_MARGIN_PRICE),
                 (loan.pledge.court_stays > 0, COURT_STAY),
-                (loan.has_low_claim, LOW_CLAIM),
+                (loan.has_low_claim(), LOW_CLAIM),
             ];
             self.warnings
                 .extend(warnings.into_iter().filter_map(|(applies, text)| applies.then_some(text)));
