@@ -32,6 +32,11 @@ impl Workload {
                 let certify = ProofCommand::Certify(CertificateSubject::Pledge(it.id));
                 return Some((pledgee_of(&it), Command::Proof(certify)));
             }
+            (_, Some(it)) if !it.loan.debt_documents.is_empty() && self.rng.chance(20) => {
+                let document = self.rng.pick(&it.loan.debt_documents)?.to_lowercase();
+                let step = AmendmentStep::Repay { amount: Fen(1), document };
+                (pledgee_of(&it), PledgeCommand::Amend { pledge: it.id, version: it.version, step })
+            }
             (Some(contract), _) => self.answer_amendment(model, &contract)?,
             (None, Some(contract)) => self.propose_amendment(model, &contract)?,
             (None, None) => self.draft_step(model)?,
@@ -93,18 +98,6 @@ impl Workload {
                     let sold = contract.loan.sale_proceeds.first().copied();
                     let amount = sold.unwrap_or(Fen(self.rng.between(0, debt)));
                     let document = of.document;
-                    if self.rng.chance(40) {
-                        let step = AmendmentStep::Repay {
-                            amount: Fen(1),
-                            document: document.to_lowercase(),
-                        };
-                        let again = PledgeCommand::Amend {
-                            pledge: contract.id,
-                            version: contract.version + 1,
-                            step,
-                        };
-                        self.queued.push((pledgee_of(contract), Command::Pledge(again)));
-                    }
                     return Some((
                         pledgee_of(contract),
                         amend(AmendmentStep::Repay { amount, document }),

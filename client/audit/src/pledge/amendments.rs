@@ -149,8 +149,9 @@ impl Auditor {
             Some(Officers) => None,
             Some(Assignee) => Some(Officers),
             _ if of.assignee.is_some() => Some(Assignee),
+            // The ledger also asks officers while the firm has a debt to the reserve or a recall.
             _ if pledge.corrected(of).is_some() => {
-                self.check_unblocked(&pledge).err().map(|_| Officers)
+                (next.is_some() || self.check_unblocked(&pledge).is_err()).then_some(Officers)
             }
             _ => raises_ceiling.then_some(Officers),
         };
