@@ -138,7 +138,7 @@ fn request(
                     "province" => 42,
                     // Behind the end, where that is told from the beginning.
                     "after_log_index" if asked.account != UNKNOWN => UNKNOWN,
-                    "page_size" => 0,
+                    "page_size" | "fall_bp" => 0,
                     name if name.starts_with("after_") => 0,
                     _ if matches!(kind, Type::Enum | Type::Bool) => 0,
                     _ => UNKNOWN,
