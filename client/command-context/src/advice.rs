@@ -367,9 +367,6 @@ pub(crate) fn for_reason(
             "check the latest settled closing price: `instrument list`",
             "check the latest settled closing price: `price list`",
         ),
-        "COURT_STAY" if asked.role == "bank" => {
-            "a freeze also prevents a higher debt or maximum, and an agreed sale; ask the registry about the freeze"
-        }
         "COURT_STAY" | "ACCOUNT_FROZEN" | "UNKNOWN_FREEZE" => asked.either(
             &["registry", "auditor", "firm"],
             "list the court freezes: `freeze list`",

@@ -149,9 +149,8 @@ impl Auditor {
             Some(Officers) => None,
             Some(Assignee) => Some(Officers),
             _ if of.assignee.is_some() => Some(Assignee),
-            // The ledger also asks officers while the firm has a debt to the reserve or a recall.
             _ if pledge.corrected(of).is_some() => {
-                (next.is_some() || self.check_unblocked(&pledge).is_err()).then_some(Officers)
+                self.check_unblocked(event, &pledge).is_err().then_some(Officers)
             }
             _ => raises_ceiling.then_some(Officers),
         };
@@ -201,15 +200,18 @@ impl Auditor {
             holds("whether the loan is within the agreed loan-to-value ratio", is_covered)?;
         }
         if is_new_debt || of.ceiling_fen > ceiling_fen || of.sale.is_some() {
-            self.check_unblocked(pledge)?;
+            self.check_unblocked(event, pledge)?;
         }
         Ok(())
     }
 
-    fn check_unblocked(&self, pledge: &Pledge) -> CheckResult {
+    fn check_unblocked(&self, event: &Event, pledge: &Pledge) -> CheckResult {
+        let firm = pledge.parties.pledgor;
         check_not_stayed(pledge)?;
-        unfrozen(&self.books, pledge.parties.pledgor)?;
-        self.holders.check_free(pledge.parties.pledgor, &[RestrictionScope::Units], i64::MAX)
+        unfrozen(&self.books, firm)?;
+        self.check_no_debt(firm)?;
+        self.check_recalls_stay(event, firm)?;
+        self.holders.check_free(firm, &[RestrictionScope::Units], i64::MAX)
     }
 
     fn apply_amendment(

@@ -7,10 +7,10 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ControlledCommand, Proposal};
 use registry_command_context::proposals::display::{command, line};
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use registry_presentation::views::message::{self, columns};
 use registry_presentation::views::word;
 use registry_presentation::words::moment;
-use registry_presentation::{language, sentence};
 use sha2::{Digest as _, Sha256};
 
 use super::{correction_view, proposal_words};
@@ -137,10 +137,7 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
         Command::NonTradeTransfer(order) => compliance::view::transfer_order(&order),
         Command::FirmOrder(of) => order_view::content(&of).context(unknown)?,
         Command::BankOrder(of) => {
-            let (name, _) = message::alternative(&of, "order").context(unknown)?;
-            let words = language::chosen().field(&name).unwrap_or(&name).to_owned();
-            let record = columns(&of, &["bank_id"]).with_words("order", name, words);
-            record.and(message::alternative_record(&of, "order"))
+            order_view::flattened(&of, "bank_id", of.bank_id.into()).context(unknown)?
         }
         Command::OfficerOrder(of) => correction_view::order_content(&of).context(unknown)?,
         Command::AccountRestriction(order) => {

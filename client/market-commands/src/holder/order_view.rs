@@ -149,17 +149,20 @@ fn selling(account: u64, terms: &RepoTerms) -> String {
 /// Returns all fields of the order, with nested terms flattened. Returns `None` for an order from a
 /// newer release.
 pub(crate) fn content(of: &FirmOrder) -> Option<Record> {
+    flattened(of, "account_id", of.account_id)
+}
+
+/// Returns the content of a firm's or a bank's order, whose field `party` has the value `id`.
+pub(crate) fn flattened(of: &impl prost::Name, party: &'static str, id: u64) -> Option<Record> {
     let (name, fields) = message::alternative(of, "order")?;
     let told = language::chosen().field(&name).unwrap_or(&name).to_owned();
-    let record =
-        Record::default().with("account_id", of.account_id).with_words("order", name, told);
+    let record = Record::default().with(party, id).with_words("order", name, told);
     let flat = fields.into_iter().flat_map(|(key, value)| match value {
         Value::Object(inside) => inside.into_iter().collect(),
         value => vec![(key, value)],
     });
-    let is_news = |(key, value): &(String, Value)| {
-        key != "request_id" && !(key == "account_id" && *value == of.account_id)
-    };
+    let is_news =
+        |(key, value): &(String, Value)| key != "request_id" && !(key == party && *value == id);
     let translated = message::translated_alternative(of, "order");
     Some(flat.filter(is_news).fold(record, |record, (key, value)| match translated.get(&key) {
         Some(Value::String(word)) if value != *word => record.with_words(key, value, word.clone()),

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use clap::Args;
+use clap::{ArgGroup, Args};
 use registry_client::proto::amend_pledge_request::Step;
 use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::firm_order::Order;
@@ -19,7 +19,12 @@ use super::party::hash_of;
 use super::{PledgeVersion, loan_view, stepped};
 use crate::holder::order::{self, SecondPerson};
 
+/// The flags of which an amendment needs at least one.
+const TERMS: [&str; 6] =
+    ["principal", "max_secured", "maturity", "warning_price", "disposal_price", "assign_to"];
+
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("terms").args(TERMS).required(true).multiple(true))]
 pub struct Amend {
     #[command(flatten)]
     seen: PledgeVersion,

@@ -43,12 +43,13 @@ fn with_value(argument: &Arg) -> String {
 fn broken(mut usage: String, needed: &[String]) -> String {
     let indent = " ".repeat(HEADING.len() + 2);
     let mut column = HEADING.len() + usage.len();
-    for piece in needed {
+    // A choice between flags has no spaces between them, and may be longer than a line.
+    for (place, piece) in needed.iter().flat_map(|it| it.split_inclusive('|').enumerate()) {
         if column + 1 + piece.len() > WIDTH {
             usage.push('\n');
             usage.push_str(&indent);
             column = indent.len();
-        } else {
+        } else if place == 0 {
             usage.push(' ');
             column += 1;
         }
@@ -65,7 +66,8 @@ mod tests {
     use super::*;
 
     fn words(usage: &str) -> Vec<&str> {
-        let mut words: Vec<&str> = usage.split_whitespace().collect();
+        let mut words: Vec<&str> =
+            usage.split_whitespace().flat_map(|it| it.split_inclusive('|')).collect();
         words.sort_unstable();
         words
     }
@@ -75,6 +77,7 @@ mod tests {
         let long = [
             &["pledge", "propose"][..],
             &["pledge", "substitute"],
+            &["pledge", "amend"],
             &["compliance", "record-emissions"],
             &["compliance", "transfer"],
             &["query", "balances"],

@@ -37,6 +37,7 @@ impl Pledge {
     /// Lowers the debt by the lender's `share` of an agreed sale, after `sold` has left the collateral.
     pub(super) fn repay_from_sale(&mut self, sold: Quantity, share: Fen) {
         self.set_principal(Fen(self.terms.principal.0.saturating_sub(share.0)));
+        self.loan.before_repayment = None;
         remember(&mut self.loan.sale_proceeds, share);
         if self.terms.principal.0 == 0 {
             self.state = PledgeState::Released;

@@ -249,7 +249,7 @@ topic_events! {
         pledge: PledgeRef,
         /// The bank that was asked to take the pledge over.
         assignee: Option<BankId>,
-        /// Whether nobody declined, and the event ends only what has expired.
+        /// Whether the amendment or the agreed sale expired instead of being declined.
         has_expired: bool,
     }
     /// A bank drafted a contract for a firm.

@@ -140,7 +140,6 @@ impl Pledge {
         let scaled = agreed.saturating_mul(new).div_ceil(old.max(1));
         let scaled = Quantity(i64::try_from(scaled).unwrap_or(i64::MAX));
         self.contract_quantity = scaled.min(self.quantity);
-        self.loan.before_repayment.take_if(|_| principal != self.terms.principal);
         self.terms.principal = principal;
     }
 }

@@ -23,8 +23,8 @@ crate::messages! {
     wrong_party(actor: Text, role: Text, id: Integer) =
         "{actor} is not the party that may do this, which is {role}/{id}";
     court_stay(pledge: Integer) =
-        "pledge {pledge} is under a court freeze, so it cannot be released or enforced; the freeze \
-         must be lifted first";
+        "pledge {pledge} is under a court freeze, so its collateral cannot be released, sold or made \
+         to secure more debt; the freeze must be lifted first";
     unknown_pledge(pledge: Integer) = "no pledge {pledge}";
     stale_version(pledge: Integer, current: Integer, version: Integer) =
         "pledge {pledge} is at version {current}, but this request is for version {version}; \
@@ -146,8 +146,8 @@ crate::messages! {
          more is owed, release the pledge";
     claim_unchanged(claim: Yuan) = "the claim is already {claim} yuan";
     repayment_out_of_range(debt: Yuan) =
-        "the outstanding debt is {debt} yuan, and an amendment must leave some of it; if the loan \
-         is repaid in full, release the pledge";
+        "the outstanding debt is {debt} yuan, and some of it must remain; check the amount, and \
+         release the pledge only if the whole loan is repaid";
     not_a_party(actor: Text, pledge: Integer) = "{actor} is not a party to pledge {pledge}";
     no_amendment(pledge: Integer) =
         "pledge {pledge} has no pending amendment; it was decided, it expired after 30 days, or \
