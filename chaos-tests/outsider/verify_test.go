@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-const example = "../../client/proof/tests/example/"
+const example = "../../proto/proof/tests/example/"
 
 func TestTheExampleVerifiesAndNothingElseDoes(t *testing.T) {
 	p, err := readPolicy(example + "policy.txt")

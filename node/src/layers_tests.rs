@@ -98,7 +98,7 @@ const TOPIC_FOLDERS: [(&str, &str); 4] = [
         "auditor books exceptions finding journal lists live numbering postings refusals state",
     ),
     (
-        "client/market-commands/src",
+        "client/registryctl/market-commands/src",
         "command dry_run green_finance inbox notify released row template",
     ),
 ];

@@ -1,4 +1,4 @@
-// Parses proof certificates and log checkpoints, and checks inclusion proofs, as client/proof does.
+// Parses proof certificates and log checkpoints, and checks inclusion proofs, as proto/proof does.
 import { equalBytes, hash } from './crypto.js';
 import { Refusal } from './refusal.js';
 

@@ -1,4 +1,4 @@
-// Decodes the report of a search into the facts that client/market-commands/src/proof/encumbrances.rs shows, under the same keys.
+// Decodes the report of a search into the facts that client/registryctl/market-commands/src/proof/encumbrances.rs shows, under the same keys.
 
 /** @import { Claim, Facts } from './claim.js' */
 /** @import { Reader } from './reader.js' */

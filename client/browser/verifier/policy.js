@@ -1,4 +1,4 @@
-// Parses a policy, and checks the signatures of a log checkpoint against it, as client/proof/src/policy.rs does.
+// Parses a policy, and checks the signatures of a log checkpoint against it, as proto/proof/src/policy.rs does.
 import { fromBase64, isKeyName, number, wellFormed } from './certificate.js';
 import { equalBytes, hash, hex, utf8, verifies } from './crypto.js';
 import { Refusal } from './refusal.js';

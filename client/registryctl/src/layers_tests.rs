@@ -17,8 +17,9 @@ const PLAIN_LIBRARIES: [&str; 5] = ["support", "drill", "notifier", "offsite", "
 
 /// Returns a library's manifest without the dependencies of its tests.
 fn manifest(library: &str) -> String {
-    let path = Path::new("..").join(library).join("Cargo.toml");
-    let text = std::fs::read_to_string(path).expect(library);
+    let folders = ["..", "../office", "../operations", "."].map(Path::new);
+    let paths = folders.map(|folder| folder.join(library).join("Cargo.toml"));
+    let text = paths.iter().find_map(|path| std::fs::read_to_string(path).ok()).expect(library);
     text.split("[dev-dependencies]").next().unwrap_or_default().to_owned()
 }
 

@@ -6,7 +6,7 @@ use super::table::{CALLS, PROPOSERS};
 use crate::security::Role;
 use crate::security::policy::{Port, Rule, Scope};
 
-const ROLES_FILE: &str = "client/command-context/src/operations/table.rs";
+const ROLES_FILE: &str = "client/registryctl/command-context/src/operations/table.rs";
 
 fn client_rules() -> impl Iterator<Item = &'static Rule> {
     RULES.iter().filter(|rule| rule.port == Port::Client)

@@ -28,7 +28,7 @@ pub(super) fn seeds() -> Vec<Vec<u8>> {
     macro_rules! samples {
         ($($name:literal),+) => {
             vec![$(include_bytes!(
-                concat!("../../../../client/bank-statements/src/testdata/", $name)
+                concat!("../../../../client/office/bank-statements/src/testdata/", $name)
             ).to_vec()),+]
         };
     }

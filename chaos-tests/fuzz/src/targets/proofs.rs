@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 
 use registry_client::proof::{Certificate, Policy, SignedCheckpoint};
 
-const POLICY: &str = include_str!("../../../../client/proof/tests/example/policy.txt");
+const POLICY: &str = include_str!("../../../../proto/proof/tests/example/policy.txt");
 const CERTIFICATE: &str =
-    include_str!("../../../../client/proof/tests/example/pledge-17.tlog-proof");
+    include_str!("../../../../proto/proof/tests/example/pledge-17.tlog-proof");
 
 static SIGNED: LazyLock<(Policy, Certificate)> = LazyLock::new(|| {
     (POLICY.parse().expect("the example's policy"), CERTIFICATE.parse().expect("its certificate"))

@@ -31,7 +31,7 @@ export function named(items, name) {
 }
 
 /** @type {Record<string, string | undefined>} */
-const LABELS = JSON.parse(readFileSync(new URL('../../../market-commands/src/proof/labels.json', import.meta.url), 'utf8'));
+const LABELS = JSON.parse(readFileSync(new URL('../../../registryctl/market-commands/src/proof/labels.json', import.meta.url), 'utf8'));
 
 /** Replaces the terminal's English titles with the labels of the printed page. @param {Displayed} displayed */
 export function labelled({ facts, lists, ...rest }) {

@@ -25,12 +25,12 @@ use crate::help;
 /// The sources that format their texts with `say!` and `sentence!`.
 const COMMAND_LINE: &[&str] = &[
     "client/registryctl/src",
-    "client/presentation/src",
-    "client/command-context/src",
-    "client/market-commands/src",
-    "client/operator-commands/src",
+    "client/registryctl/presentation/src",
+    "client/registryctl/command-context/src",
+    "client/registryctl/market-commands/src",
+    "client/registryctl/operator-commands/src",
     "client/console/src",
-    "client/bank-statements/src",
+    "client/office/bank-statements/src",
 ];
 /// The sources of each catalogue of sentences.
 const SOURCES: [(&str, &[&str]); 4] = [
@@ -39,15 +39,15 @@ const SOURCES: [(&str, &[&str]); 4] = [
         "client.po",
         &[
             "client/src",
-            "client/core/src",
+            "proto/core/src",
             "client/audit/src",
-            "client/keys/src",
-            "client/proof/src",
-            "client/tables/src",
+            "proto/keys/src",
+            "proto/proof/src",
+            "client/office/tables/src",
             "client/support/src",
-            "client/drill/src",
-            "client/offsite/src",
-            "client/notifier/src",
+            "client/operations/drill/src",
+            "client/operations/offsite/src",
+            "client/office/notifier/src",
         ],
     ),
     ("node.po", &["node/src"]),
@@ -181,7 +181,7 @@ fn assert_translated(files: &[(&str, Found, &str)]) {
     let mut missing = Vec::new();
     for (name, found, text) in files {
         let before = catalog(text);
-        let path = root().join("client/presentation/zh").join(name);
+        let path = root().join("client/registryctl/presentation/zh").join(name);
         if is_written {
             po_file::write_to_file(&written(found, &before), &path).expect("writable");
         }
@@ -280,7 +280,7 @@ fn every_declared_message_has_a_chinese_template() {
         after.append_or_update(message.with_msgstr(chinese.to_owned()).done());
     }
     if std::env::var_os("WRITE_TEXTS").is_some() {
-        let path = root().join("client/presentation/zh/messages.po");
+        let path = root().join("client/registryctl/presentation/zh/messages.po");
         po_file::write_to_file(&after, &path).expect("writable");
     }
     assert_eq!(missing, [""; 0], "note them with WRITE_TEXTS=1 and translate them");
@@ -377,7 +377,7 @@ fn fields() -> Found {
         found.insert(reason.to_owned(), "docs/reference/errors.md".to_owned());
     }
     for key in registry_market_commands::query::view::STATEMENT_BALANCES.as_flattened() {
-        found.insert((*key).to_owned(), "client/market-commands/src/query/view.rs".to_owned());
+        found.insert((*key).to_owned(), "client/registryctl/market-commands/src/query/view.rs".to_owned());
     }
     for folder in COMMAND_LINE {
         found_texts::keys_in_folder(&root(), folder, &mut found);

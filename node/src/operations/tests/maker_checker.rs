@@ -94,7 +94,7 @@ fn text(field: &str) -> &'static str {
         "uscc" => CODE,
         "value" | "capacity" | "emissions" | "output" | "heat" | "running_hours" => "10",
         "hours" => "10:00-11:00",
-        "policy" => include_str!("../../../../client/proof/tests/example/policy.txt"),
+        "policy" => include_str!("../../../../proto/proof/tests/example/policy.txt"),
         "public_key" | "signing_key" => {
             "c376957fd36f2739c8414b5b2aa42678ec8365191dc1e8c12171e41e3cdd17ac"
         }

@@ -140,7 +140,7 @@ public final class SigningTest {
   public void signedOperationsAreThoseOfTheRustLibrary() throws IOException {
     Map<String, Integer> expected =
         Pattern.compile("(?m)^    (\\w+) = (\\d+),$")
-            .matcher(Files.readString(Path.of("client/proof/src/request.rs")))
+            .matcher(Files.readString(Path.of("proto/proof/src/request.rs")))
             .results()
             .collect(Collectors.toMap(it -> it.group(1), it -> Integer.valueOf(it.group(2))));
     assertEquals(RequestSigner.SUBMIT_TRADES, (int) expected.remove("SubmitTrades"));
