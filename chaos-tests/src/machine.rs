@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use registry_client::probe::{StallMonitor, Stalls};
+use registry_cluster::probe::{StallMonitor, Stalls};
 
 use crate::cluster::{Cluster, ProcessUsage, machine_busy_us};
 

@@ -23,7 +23,7 @@ pub const INSTRUMENT: &str = "CEA-2020";
 /// Previous close of the first day.
 pub const REFERENCE_PRICE_YUAN: &str = "43.06";
 /// Interbank category codes of the settlement banks.
-pub use registry_client::pki::SAMPLE_BANKS as BANKS;
+pub use registry_pki::SAMPLE_BANKS as BANKS;
 
 /// Requests under way at once while the market is set up.
 const CALLERS: usize = 128;

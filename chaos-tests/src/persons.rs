@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use registry_client::proto::{IssueVoucherRequest, Platform};
 use registry_client::{OwnerId, PlatformClient, TwoOfficers};
 
-pub use registry_client::pki::SAMPLE_PLATFORM as PLATFORM;
+pub use registry_pki::SAMPLE_PLATFORM as PLATFORM;
 
 /// A person's id: no two numbers have the same.
 #[must_use]

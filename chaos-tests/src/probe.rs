@@ -1,10 +1,10 @@
 //! Probes of a cluster of this harness: callers that write and read all the time,
-//! see [`registry_client::probe`].
+//! see [`registry_cluster::probe`].
 
 use std::time::Duration;
 
 use anyhow::ensure;
-use registry_client::probe::{Probe, ProbeAccount, ProbeLog, impatient};
+use registry_cluster::probe::{Probe, ProbeAccount, ProbeLog, impatient};
 use registry_client::{Identity, RegistryClient};
 
 use crate::cluster::Cluster;

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::Path;
 
 use registry_client::hex;
-use registry_client::pki::new_signing_key;
+use registry_pki::new_signing_key;
 use registry_client::proof::{Policy, ProofClient, draft_policy};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ListPoliciesRequest, PolicyChange, SigningKeyRegistration};

@@ -7,15 +7,9 @@ use std::path::Path;
 use anyhow::{Context as _, bail, ensure};
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{DailyPrice, GetDailyPriceRequest, Trade};
-use registry_client::sample::{
-    AuctionFigures, DayFigures, DayTrade, HeldPlan, Population, PublishedDay, TopUp, fund_day,
-    read_published_days,
-};
-use registry_client::workflow::{
-    AccountNumbers, DayPlan, LoadOptions, LoadProgress, LoadReport, SettleProgress, SettleReport,
-    TopUps, load_population, settle_day, wire_day_trades,
-};
-use registry_client::workflow::{WorkflowError, settle_day_with_banks};
+use registry_market_files::sample::{AuctionFigures, DayFigures, DayTrade, HeldPlan, Population, PublishedDay, TopUp, fund_day, read_published_days};
+use registry_market_files::load::{AccountNumbers, LoadOptions, LoadProgress, LoadReport, load_population, wire_day_trades};
+use registry_client::workflow::{DayPlan, SettleProgress, SettleReport, TopUps, settle_day, WorkflowError, settle_day_with_banks};
 use registry_client::{ExchangeClient, ReadClient, RegistryClient, TwoOfficers};
 
 /// The published days, below the repository.

@@ -53,24 +53,15 @@
 pub mod attestation;
 pub mod backup;
 pub mod bridge;
-mod compared;
 mod diagnosis;
-pub mod emissions;
 mod error;
-pub mod health;
 mod identity;
-pub mod journal;
 #[cfg(test)]
 mod meant_tests;
-pub mod pki;
-pub mod preflight;
-pub mod probe;
 pub mod proof;
 mod query;
-pub mod recovery;
 pub mod recovery_report;
 mod roles;
-pub mod sample;
 pub mod sealed_override;
 mod settlement;
 mod transport;
@@ -80,7 +71,6 @@ pub use registry_core::{actor, amount, folder, formats, key_file, pem, signed};
 pub use registry_keys as keys;
 pub use registry_proto::registry as proto;
 
-pub use compared::{common_log_index, comparable, is_fenced, is_superseded};
 pub use error::{ClientError, RejectedError};
 pub use identity::Identity;
 pub use identity::holder::Holder;
@@ -89,6 +79,7 @@ pub use query::events::EventPages;
 pub use query::pre_trade::PreTradeBook;
 pub use query::statement::PeriodStatement;
 pub use query::watch::{FeedPosition, WatchReport};
+pub use registry_core::chain::SERVER_NAME;
 pub use registry_core::compliance::verify_compliance;
 #[doc(hidden)]
 pub use registry_core::crypto::crypto_provider;
@@ -109,6 +100,7 @@ pub use roles::firm::FirmClient;
 pub use roles::green_finance::GreenFinanceClient;
 pub use roles::officer_order::{needs_second_officer, without_request_id};
 pub use roles::operator::{NodeStatus, OperatorClient};
+pub use roles::operator_recovery::{INSPECT_TIMEOUT, SealedOverride};
 pub use roles::platform::{INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, credit_request};
 pub use roles::pledge_search::PledgeSearchClient;
 pub use roles::province::ProvinceClient;
@@ -121,12 +113,15 @@ pub use settlement::deliver::DeliveryReport;
 pub use settlement::instructions::PaymentInstructions;
 pub use settlement::submit::{SubmitOptions, SubmitReport};
 pub use transport::call_log::record_calls;
-pub use transport::connect::{Cluster, Connector, SERVER_NAME};
+pub use transport::connect::{Cluster, Connector};
 pub use transport::preview::{Preview, preview};
 pub use transport::request_ids::RequestIdSource;
 #[doc(hidden)]
 pub use transport::tls_fault::ENDED as CERTIFICATE_ENDED;
 pub use transport::write_tracker::{WriteSummary, WriteTracker};
+
+/// The time zone of the market's dates.
+pub const BEIJING: time::UtcOffset = time::macros::offset!(+8);
 
 /// Checks that the example program in the getting-started guide compiles.
 #[cfg(doctest)]

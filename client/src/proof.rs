@@ -1,5 +1,5 @@
 //! Proof certificates and the public transparency log: the RPCs, and offline verification of their
-//! responses.
+//! responses. The crate `registry-audit` decodes the event that a certificate proves.
 //!
 //! ```no_run
 //! # async fn example(connector: registry_client::Connector, policy: &str) -> Result<(), Box<dyn std::error::Error>> {
@@ -11,7 +11,6 @@
 //! let proof = proofs.prove(proofs.certify_pledge(asked).await?).await?;
 //! let certificate: Certificate = proof.certificate.parse()?;
 //! certificate.verify(&policy.parse()?)?;
-//! let event = registry_client::journal::Event::from_bytes(&certificate.event)?;
 //! # Ok(())
 //! # }
 //! ```

@@ -2,11 +2,8 @@
 
 use std::fs;
 
-use registry_client::BankClient;
-use registry_client::sample::SETTLEMENT_BANKS;
-use registry_client::{
-    Connector, ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME, TwoOfficers,
-};
+use registry_client::{BankClient, Connector, ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME, TwoOfficers};
+use registry_market_files::sample::SETTLEMENT_BANKS;
 use tonic::transport::{self, Certificate, Channel, ClientTlsConfig};
 
 use super::running::Cluster;

@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
-use registry_client::pki;
+use registry_pki as pki;
 
 use super::config::{Dial, Member, NodeConfig};
 use super::plan::ClusterPlan;

@@ -7,7 +7,7 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail};
-use registry_client::pki;
+use registry_pki as pki;
 use registry_client::proto::{BootstrapReply, GetStatusReply};
 
 use super::config::NodeConfig;

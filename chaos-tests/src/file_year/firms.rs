@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use registry_client::sample::uscc;
+use registry_market_files::sample::uscc;
 
 use crate::market::mix;
 

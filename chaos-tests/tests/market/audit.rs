@@ -9,9 +9,7 @@ use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, open_day};
 use registry_chaos_tests::scratch;
 use registry_client::RegistryClient;
-use registry_client::journal::{
-    AuditError, AuditState, Checkpoint, NodeReport, audit_file, audit_node, audit_node_from, export,
-};
+use registry_audit::{AuditError, AuditState, Checkpoint, NodeReport, audit_file, audit_node, audit_node_from, export};
 use registry_client::proto::Consistency;
 
 const DATE: &str = "2021-12-16";

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command};
-use registry_client::pki::{self, Role};
+use registry_pki as pki;
+use registry_pki::Role;
 use serde_json::Value;
 use tokio::process::Child;
 

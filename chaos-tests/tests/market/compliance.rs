@@ -11,7 +11,7 @@ use registry_chaos_tests::market::{INSTRUMENT, credit_code};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
-use registry_client::journal::audit_node;
+use registry_audit::audit_node;
 use registry_client::proto::{Consistency, DeclineSurrenderRequest, ListComplianceRequest};
 
 use super::scene::{HUBEI, RTT, SHANGHAI, Scene};

@@ -8,11 +8,8 @@ use registry_chaos_tests::file_year::{Desk, VINTAGE, YEAR, submit_line, tonnes};
 use registry_chaos_tests::market::{credit_code, open_day};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::journal::audit_node;
-use registry_client::proto::{
-    ApproveRequest, BeginFileRequest, ComplianceStep, Consistency, FileHeader, FileState, FirmRow,
-    SettleTradeRequest, UploadFilePartRequest,
-};
+use registry_audit::audit_node;
+use registry_client::proto::{ApproveRequest, BeginFileRequest, ComplianceStep, Consistency, FileHeader, FileState, FirmRow, SettleTradeRequest, UploadFilePartRequest};
 use registry_client::unhex;
 use serde_json::{Value, json};
 

@@ -6,8 +6,8 @@ use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::scratch;
 use registry_client::proto::Consistency;
 use registry_client::proto::event::What;
-use registry_client::sample::Population;
-use registry_client::workflow::{LoadOptions, load_population};
+use registry_market_files::sample::Population;
+use registry_market_files::load::{LoadOptions, load_population};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn firms_keep_their_numbers_and_are_opened_in_one_step() -> anyhow::Result<()> {

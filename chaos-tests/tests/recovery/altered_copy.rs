@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use prost::encoding::encode_varint;
 use registry_chaos_tests::cluster::{Cluster, ServedCopy};
 use registry_chaos_tests::scratch;
-use registry_client::journal::AuditError;
+use registry_audit::AuditError;
 use registry_client::proto::{Consistency, GetAccountRequest};
 use rocksdb::{DB, IteratorMode, MergeOperands, Options};
 

@@ -12,8 +12,9 @@ use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, let_act_alone, new_firm, open_day};
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
 use registry_chaos_tests::scratch;
-use registry_client::journal::audit_node;
-use registry_client::pki::{self, Role};
+use registry_audit::audit_node;
+use registry_pki as pki;
+use registry_pki::Role;
 use registry_client::proto::{Consistency, GetJournalRequest};
 use registry_client::{BankClient, ClientError, FirmClient, OperatorClient, RegistryClient};
 

@@ -5,6 +5,7 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
+use registry_cluster::recovery::survey;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, find_binary};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::scratch;
@@ -125,7 +126,7 @@ async fn a_recovery_that_a_survivor_could_not_complete_changes_nothing() -> anyh
     }
     // An older `registryctl` does not read the obstacles, so the node refuses the approval too.
     let operator = cluster.operator()?;
-    let plan = operator.survey("shanghai").await?.plan("shanghai", false, false)?;
+    let plan = survey(&operator, "shanghai").await?.plan("shanghai", false, false)?;
     let refused = operator.approve_recovery(&cluster.endpoint(22)?, &plan).await;
     assert!(refused.expect_err("no approval").to_string().contains("unreadable"));
     fs::remove_file(unreadable)?;

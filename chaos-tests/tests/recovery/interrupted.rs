@@ -1,5 +1,6 @@
 //! A recovery that stops halfway goes on where it stopped, with the same plan.
 
+use registry_cluster::recovery::survey;
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::wait::eventually;
 use registry_client::OperatorClient;
@@ -14,7 +15,7 @@ async fn approved(cluster: &Cluster) -> anyhow::Result<RecoveryPlan> {
     let operators = operators.map(|user| cluster.connect_as(user).map(OperatorClient::new));
     let [first, second] = operators;
     let (first, second) = (first?, second?);
-    let survey = first.survey("shanghai").await?;
+    let survey = survey(&first, "shanghai").await?;
     let plan = survey.plan("shanghai", false, false)?;
     for survivor in &plan.survivors {
         let endpoint = cluster.endpoint(survivor.node_id)?;
@@ -160,7 +161,7 @@ async fn the_same_command_finishes_after_the_survivor_with_the_newest_log_is_gon
     cluster.operator()?.recover(&cluster.endpoint(followers[0])?, &plan, None).await?;
     cluster.status_when(followers[0], "the new epoch", |it| it.recovery_epoch == 1).await?;
     cluster.kill(leader.node_id)?;
-    let unfinished = cluster.operator()?.survey("shanghai").await?.unfinished();
+    let unfinished = survey(&cluster.operator()?, "shanghai").await?.unfinished();
     assert!(unfinished.is_err(), "the first plan can still finish: {unfinished:?}");
 
     let told = recovery_report(&cluster, "shanghai", &[]).await?;

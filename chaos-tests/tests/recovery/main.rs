@@ -30,7 +30,7 @@ use registry_chaos_tests::probe::ProbeSettings;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::RegistryClient;
-use registry_client::probe::Probe;
+use registry_cluster::probe::Probe;
 use registry_client::proto::{Consistency, GetAccountRequest, GetStatusReply};
 use serde_json::Value;
 

@@ -34,6 +34,7 @@ pub(crate) mod events;
 pub(crate) mod feed;
 mod lists;
 pub(crate) mod pages;
+mod read_client;
 pub(crate) mod registry;
 mod reservations;
 

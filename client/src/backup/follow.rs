@@ -338,7 +338,7 @@ impl<'a, P: FnMut(u64, u64)> Following<'a, P> {
     async fn find_latest_epoch(&self) -> Option<(String, u64)> {
         let nodes = OperatorClient::new(self.connector.clone()).statuses(0).await;
         let statuses = nodes.into_iter().filter_map(|node| node.status.ok());
-        let recovered = statuses.filter(|it| it.recovery_epoch > 0 && !crate::is_superseded(it));
+        let recovered = statuses.filter(|it| it.recovery_epoch > 0 && it.superseded_by_epoch == 0);
         let latest = recovered.max_by_key(|status| status.recovery_epoch)?;
         Some((latest.cluster_id, latest.recovery_epoch))
     }

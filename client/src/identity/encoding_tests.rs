@@ -1,7 +1,9 @@
 //! Tests that PEM files load in every encoding that Notepad offers.
 
+use registry_pki as pki;
+use registry_pki::Layout;
+
 use super::Identity;
-use crate::pki::{self, Layout};
 use crate::signed::PeerAuthority;
 
 #[test]

@@ -34,8 +34,10 @@ impl Identity {
 
 #[cfg(test)]
 mod tests {
+    use registry_pki as pki;
+    use registry_pki::{Layout, Role};
+
     use super::*;
-    use crate::pki::{self, Layout, Role};
 
     #[test]
     fn a_certificate_says_whose_it_is() {

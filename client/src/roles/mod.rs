@@ -11,6 +11,7 @@ pub(crate) mod firm;
 pub(crate) mod green_finance;
 pub(crate) mod officer_order;
 pub(crate) mod operator;
+pub(crate) mod operator_recovery;
 pub(crate) mod platform;
 pub(crate) mod pledge_search;
 pub(crate) mod province;

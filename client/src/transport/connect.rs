@@ -21,8 +21,6 @@ use crate::transport::request_ids::RequestIdSource;
 use crate::transport::shared_stream::SharedStreams;
 use registry_core::dial::{Dialler, NodeConnector};
 
-/// DNS name in every node's TLS certificate on the client port.
-pub const SERVER_NAME: &str = "carbon-registry";
 
 /// Maximum number of known nodes. Further addresses in responses are ignored.
 const MAX_NODES: usize = 64;
@@ -94,7 +92,7 @@ impl Cluster {
             endpoints: endpoints.into_iter().map(Into::into).collect(),
             identity,
             cluster_id: None,
-            server_name: SERVER_NAME.to_owned(),
+            server_name: crate::SERVER_NAME.to_owned(),
             call_timeout: Duration::from_secs(30),
             attempt_timeout: Duration::from_secs(5),
             connect_timeout: Duration::from_secs(2),

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use registry_proto::registry::{OpenAccountReply, OpenAccountRequest};
 use tonic::transport::{Certificate, Identity as TonicIdentity, ServerTlsConfig};
+use registry_pki as pki;
+use registry_pki::{Layout, Renewal, Role};
 
-use crate::pki::{self, Layout, Renewal, Role};
 use crate::transport::fake_node::{FakeNode, Script};
 use crate::{ClientError, Cluster, Identity, RegistryClient};
 

@@ -9,8 +9,7 @@ use super::WorkflowError;
 use super::plan::DayPlan;
 use crate::amount::{format_fen, parse_fen};
 use crate::formats::{ClearingHasher, TradeTotals, TradesHasher};
-use crate::hex;
-use crate::sample::BEIJING;
+use crate::{hex, BEIJING};
 
 /// The day's totals and hashes according to the exchange's own books.
 pub(super) struct PlanBooks<'p> {

@@ -4,22 +4,15 @@
 mod auctions;
 mod compare;
 mod held;
-mod load;
-#[cfg(test)]
-mod load_tests;
-mod numbered;
 mod plan;
 mod settle;
 #[cfg(test)]
 mod settle_tests;
-mod wire;
 
 pub use auctions::announce_auctions;
 pub use held::{HeldTrade, TopUp, TopUpKind, TopUps};
-pub use load::{AccountNumbers, LoadOptions, LoadProgress, LoadReport, load_population};
 pub use plan::{DayPlan, SettleProgress, SettleReport, Stage};
 pub use settle::{settle_day, settle_day_with_banks};
-pub use wire::{renumber_day, wire_day_trade, wire_day_trades};
 
 use registry_wording::error_texts;
 
@@ -111,7 +104,9 @@ pub enum WorkflowError {
 }
 
 /// Adds the job's current step to the error of a failed call.
-pub(crate) trait During<T> {
+pub trait During<T> {
+    /// # Errors
+    /// [`WorkflowError::Call`] with this step, if the call has failed.
     fn during(self, step: impl FnOnce() -> String) -> Result<T, WorkflowError>;
 }
 

@@ -7,8 +7,8 @@ use std::path::Path;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use data_encoding::BASE64;
 use registry_client::hex;
-use registry_client::pki::SigningRequest;
-use registry_client::sample::uscc;
+use registry_pki::SigningRequest;
+use registry_market_files::sample::uscc;
 use registry_wording::text;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -207,7 +207,7 @@ impl ApplicationFile {
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 mod tests {
-    use registry_client::pki;
+    use registry_pki as pki;
 
     use super::*;
 

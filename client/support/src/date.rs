@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::Deref;
 use std::str::FromStr;
 
-use registry_client::sample::BEIJING;
+use registry_client::BEIJING;
 use registry_wording::text;
 use time::{Date, Month, OffsetDateTime};
 

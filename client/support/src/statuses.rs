@@ -1,6 +1,6 @@
 //! Errors from asking every node for its status.
 
-use registry_client::health::most_specific_error;
+use registry_cluster::health::most_specific_error;
 use registry_client::{ClientError, NodeStatus};
 
 /// Returns an error if no node responded. It has the kind of the most specific error and, for

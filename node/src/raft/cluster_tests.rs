@@ -72,8 +72,8 @@ pub(crate) fn free_port() -> u16 {
 /// The shipped configurations, moved to free ports and a folder of their own.
 pub(crate) fn configs(folder: &Path) -> Vec<Config> {
     let deploy = PathBuf::from("../deploy");
-    let layout = registry_client::pki::Layout::dual_city();
-    registry_client::pki::init(&folder.join("pki"), &layout).expect("pki");
+    let layout = registry_pki::Layout::dual_city();
+    registry_pki::init(&folder.join("pki"), &layout).expect("pki");
     let peer_ports: BTreeMap<u64, u16> = IDS.iter().map(|id| (*id, free_port())).collect();
     let files = [
         "shanghai/sh-1",

@@ -10,6 +10,9 @@ use x509_parser::prelude::{FromDer as _, X509Certificate};
 use crate::holder;
 pub use crate::revocation::is_signed_by;
 
+/// DNS name in every node's TLS certificate on the client port.
+pub const SERVER_NAME: &str = "carbon-registry";
+
 /// The most CAs that are followed above a certificate. The limit ends a cycle of cross-signed CAs.
 const DEPTH_LIMIT: usize = 8;
 

@@ -1,10 +1,8 @@
 //! The files of applications. The hash that an officer approves belongs to exactly the content that
 //! was read.
 
-use registry_client::pki::{new_tls_key, request_without_names};
-use registry_support::application::{
-    Application, ApplicationFile, Document, FORMAT, Limits, NewAccount, Person,
-};
+use registry_pki::{new_tls_key, request_without_names};
+use registry_support::application::{Application, ApplicationFile, Document, FORMAT, Limits, NewAccount, Person};
 use sha2::{Digest as _, Sha256};
 
 pub(super) fn run(bytes: &[u8]) {

@@ -3,7 +3,8 @@
 //! The parser itself is a library and not instrumented: the search sees only what is
 //! made of its findings.
 
-use registry_client::pki::{self, Layout, Role};
+use registry_pki as pki;
+use registry_pki::{Layout, Role};
 use registry_node::fuzz;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;

@@ -4,13 +4,12 @@
 //! more: it has no bounds for numbers of accounts and banks, and finds later that there
 //! is no such thing.
 
-use registry_client::journal;
 use registry_ledger::journal::Event;
 
 use crate::markets;
 
 pub(super) fn run(bytes: &[u8]) {
-    let (ours, theirs) = (Event::from_bytes(bytes), journal::Event::from_bytes(bytes));
+    let (ours, theirs) = (Event::from_bytes(bytes), registry_audit::Event::from_bytes(bytes));
     if let Ok(event) = &theirs {
         assert_eq!(event.to_bytes(), bytes, "the client writes it otherwise: {event:?}");
     }

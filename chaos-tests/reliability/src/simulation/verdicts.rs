@@ -11,9 +11,11 @@ use std::rc::Rc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, ensure};
+use registry_cluster::recovery::survey;
+use registry_cluster::health::observe;
 use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::model::Rng;
-use registry_client::preflight::Planned;
+use registry_cluster::preflight::Planned;
 use registry_client::proto::PreferCityRequest;
 use registry_client::{Cluster, Identity, OperatorClient};
 use registry_node::DiskFault;
@@ -148,7 +150,7 @@ impl Trial {
     async fn stop(&mut self) -> anyhow::Result<bool> {
         self.break_nodes(Duration::ZERO).await?;
         let id = self.machines[usize::try_from(self.rng.below(6))?].node.config.node.id;
-        let found = self.operators[0].observe(None).await.check_stop(&BTreeSet::from([id]));
+        let found = observe(&self.operators[0], None).await.check_stop(&BTreeSet::from([id]));
         let is_harmless = self.broken.len() == 1 && (id < 20 || self.broken.contains(&id));
         ensure!(found.is_safe() || !is_harmless, "node {id} could have stopped: {found:?}");
         if found.is_safe() {
@@ -160,7 +162,7 @@ impl Trial {
 
     async fn switch_over(&mut self) -> anyhow::Result<bool> {
         self.break_nodes(Duration::ZERO).await?;
-        let checks = self.operators[0].observe(None).await.preflight(Planned::Lead("wuhan"));
+        let checks = observe(&self.operators[0], None).await.preflight(Planned::Lead("wuhan"));
         // The test's certificates and the machine's disk have nothing to do with the simulation.
         let passes =
             checks.iter().all(|it| it.passed || ["disks", "certificates"].contains(&it.what));
@@ -177,7 +179,7 @@ impl Trial {
         self.break_nodes(ALARM_DELAY).await?;
         [11, 12, 13].into_iter().try_for_each(|id| self.crash(id))?;
         sleep(Duration::from_secs(1)).await;
-        let survey = self.operators[0].survey("shanghai").await?;
+        let survey = survey(&self.operators[0], "shanghai").await?;
         let plan = match survey.plan("shanghai", false, false) {
             Ok(plan) => plan,
             Err(_) if self.broken.len() > 1 => return Ok(false),

@@ -1,10 +1,10 @@
 //! The operators' steps of a failover, for the simulation and for real nodes.
 
 use anyhow::{Context as _, ensure};
+use registry_cluster::recovery::survey;
 use registry_client::proto::RecoveryOverride;
 use registry_client::proto::controlled_command::Command;
-use registry_client::recovery::SealedOverride;
-use registry_client::{Connector, OperatorClient, RegistryClient, TwoOfficers};
+use registry_client::{SealedOverride, Connector, OperatorClient, RegistryClient, TwoOfficers};
 use sha2::{Digest as _, Sha256};
 
 /// Two operators, who can reach the same nodes.
@@ -49,7 +49,7 @@ impl Operators {
         awaited: usize,
         sealed: Option<&SealedOverride>,
     ) -> anyhow::Result<()> {
-        let mut survey = self.first.survey(lost_city).await?;
+        let mut survey = survey(&self.first, lost_city).await?;
         let is_begun = survey.survivors.iter().any(|(_, reply)| reply.recovery_epoch > 0);
         ensure!(is_begun || survey.survivors.len() >= awaited, "a survivor does not respond yet");
         let plan = survey.next_plan(lost_city, sealed.is_some(), false)?.plan;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use registry_client::OperatorClient;
-use registry_client::health::Health;
+use registry_cluster::health::Health;
 use registry_client::proto::{AdmitNodeRequest, SeatNodeRequest, Topology};
 use tokio::time::sleep;
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::ensure;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{CityReturn, GetStatusReply};
-use registry_client::recovery::SealedOverride;
+use registry_client::SealedOverride;
 use tokio::time::sleep;
 
 use super::credits::Cashiers;

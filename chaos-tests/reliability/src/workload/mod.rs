@@ -34,7 +34,8 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::pledging::DAY_MS;
-use registry_client::pki::{self, Role};
+use registry_pki as pki;
+use registry_pki::Role;
 use registry_client::proto::{PledgeStep, Stamp};
 use registry_client::{BankClient, ClientError, Cluster, Dialler, Identity};
 use registry_ledger::{LedgerTime, calendar};
@@ -76,7 +77,7 @@ pub(crate) fn accounts_without_trades() -> impl Iterator<Item = u64> {
     TRADERS + 1..=TRADERS + PLEDGORS
 }
 
-/// Who needs a certificate beside those of [`registry_client::pki::Layout::dual_city`].
+/// Who needs a certificate beside those of [`registry_pki::Layout::dual_city`].
 #[must_use]
 pub fn users() -> Vec<(Role, String)> {
     let firms = (1..=HOLDER).chain([PLANT]).map(|firm| (Role::Firm, firm.to_string()));
@@ -93,7 +94,7 @@ pub(crate) fn certify_later_roles(folder: &Path) -> anyhow::Result<()> {
 /// Where the nodes are, and how they are reached.
 #[derive(Clone, Debug)]
 pub struct Site {
-    /// Certificates: see [`registry_client::pki`].
+    /// Certificates: see [`registry_pki`].
     pub pki: PathBuf,
     /// Every node.
     pub nodes: Vec<Seat>,

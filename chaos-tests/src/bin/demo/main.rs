@@ -33,7 +33,6 @@ use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 use registry_chaos_tests::cluster::{Layout, repository_root};
 use registry_chaos_tests::wait;
-
 use console::Console;
 
 /// Starts six nodes as two cities, settles a published trading day, and prints the results. It then
@@ -93,7 +92,7 @@ struct Args {
     #[arg(long, default_value_t = 20_211_216)]
     seed: u64,
     /// Number of firms to generate.
-    #[arg(long, default_value_t = registry_client::sample::DEFAULT_FIRM_COUNT)]
+    #[arg(long, default_value_t = registry_market_files::sample::DEFAULT_FIRM_COUNT)]
     firms: usize,
     /// Use any free ports instead of the ports configured in deploy/.
     #[arg(long)]

@@ -12,11 +12,9 @@ use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{credit_code, mix, opening_ms};
 use registry_chaos_tests::year::YearEnd;
 use registry_client::amount::{format_fen, parse_fen};
-use registry_client::journal::audit_node;
-use registry_client::proto::{
-    Account, AccountKind, Consistency, ListInstrumentsRequest, Trade, TradeKind,
-};
-use registry_client::sample::DEFAULT_INSTRUMENT;
+use registry_audit::audit_node;
+use registry_client::proto::{Account, AccountKind, Consistency, ListInstrumentsRequest, Trade, TradeKind};
+use registry_market_files::sample::DEFAULT_INSTRUMENT;
 use registry_client::{ReadClient, hex};
 
 use crate::console::{Console, grouped};

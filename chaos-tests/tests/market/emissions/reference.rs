@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use registry_client::emissions::{ITEMS, UNITS};
+use registry_market_files::emissions::{ITEMS, UNITS};
 use registry_docs::{assert_generated, table};
 
 use super::default_factors;

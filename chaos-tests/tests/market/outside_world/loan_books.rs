@@ -9,7 +9,7 @@ use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::pledging::{self, Close, DAY_MS};
 use registry_client::BankClient;
 use registry_client::amount::{format_fen, parse_fen};
-use registry_client::journal::audit_node;
+use registry_audit::audit_node;
 use registry_client::proto::amend_pledge_request::Step;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;

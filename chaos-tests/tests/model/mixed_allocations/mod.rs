@@ -10,7 +10,7 @@ mod steps;
 use std::collections::{BTreeMap, BTreeSet};
 
 use registry_chaos_tests::model::Rng;
-use registry_client::journal::{GoodsPot, Posting, What};
+use registry_audit::{GoodsPot, Posting, EventKind as What};
 use registry_ledger::journal::Event;
 use registry_ledger::{AccountId, ComplianceStep, FileHeader};
 

@@ -1,10 +1,7 @@
 //! A ledger whose events are audited as they are recorded.
 
-use registry_client::journal::{Auditor, Event};
-use registry_ledger::{
-    Approval, ClusterCommand, Command, ControlsCommand, Entry, Genesis, Ledger, LedgerTime, Member,
-    RULES_KNOWN, Receipt,
-};
+use registry_audit::{Auditor, Event};
+use registry_ledger::{Approval, ClusterCommand, Command, ControlsCommand, Entry, Genesis, Ledger, LedgerTime, Member, RULES_KNOWN, Receipt};
 
 use crate::audited::file_approval_bytes;
 

@@ -5,14 +5,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use registry_chaos_tests::cluster::{
-    Cluster, DrillTarget, Layout, NodeConfig, RaftSection, registryctl_command,
-};
+use registry_chaos_tests::cluster::{Cluster, DrillTarget, Layout, NodeConfig, RaftSection, registryctl_command};
 use registry_chaos_tests::link::{Command, Nodes};
 use registry_chaos_tests::market::{Market, bank_of, enter_calendar};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::pki::{self, AuthorityOf};
+use registry_pki as pki;
+use registry_pki::AuthorityOf;
 use serde_json::Value;
 
 use super::Report;

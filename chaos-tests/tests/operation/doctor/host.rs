@@ -11,7 +11,8 @@ use std::time::SystemTime;
 use anyhow::{Context as _, Result};
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, find_binary};
 use registry_chaos_tests::scratch;
-use registry_client::pki::{self, Renewal};
+use registry_pki as pki;
+use registry_pki::Renewal;
 
 use super::Report;
 use crate::RTT;

@@ -3,7 +3,8 @@
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::Cluster;
 use registry_client::Identity;
-use registry_client::pki::{self, Role};
+use registry_pki as pki;
+use registry_pki::Role;
 
 /// The user who runs a command, and the user who approves the resulting proposal.
 pub(super) struct Actors {

@@ -270,7 +270,8 @@ mod tests {
 
     #[test]
     fn the_same_name_in_another_registry_has_another_store() {
-        use registry_client::pki::{self, Layout, Role};
+        use registry_pki as pki;
+        use registry_pki::{Layout, Role};
         let [one, other] = [0; 2].map(|_| {
             let folder = tempfile::tempdir().expect("a folder");
             let users = vec![(Role::Firm, "17".to_owned())];

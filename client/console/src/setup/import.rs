@@ -173,7 +173,7 @@ async fn try_on_node(settings: &Settings, identity: Identity) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use registry_client::pki;
+    use registry_pki as pki;
 
     use super::*;
 

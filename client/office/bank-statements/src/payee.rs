@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use registry_client::sample::uscc;
+use registry_market_files::sample::uscc;
 use registry_support::text::narrow;
 
 use crate::statement::{Entry, normalise};

@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use registry_client::preflight::CAUGHT_UP_ENTRIES;
-use registry_client::probe::{Contest, Probe, StallMonitor, bound_to, impatient};
+use registry_cluster::preflight::CAUGHT_UP_ENTRIES;
+use registry_cluster::probe::{Contest, Probe, StallMonitor, bound_to, impatient};
 use registry_client::proto::{GetStatusReply, Topology};
 use registry_client::{NodeStatus, RegistryClient};
 use registry_wording::text;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use registry_client::hex;
-use registry_client::probe::{Probe, ProbeLog, impatient};
+use registry_cluster::probe::{Probe, ProbeLog, impatient};
 use registry_wording::text;
 
 use crate::rehearsal::{PATIENCE, Rehearsal, names};

@@ -6,8 +6,9 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use registry_client::probe::{ContestLog, ProbeLog, Sample, Stalls, impatient};
-use registry_client::{common_log_index, comparable, hex};
+use registry_cluster::probe::{ContestLog, ProbeLog, Sample, Stalls, impatient};
+use registry_cluster::{common_log_index, comparable};
+use registry_client::hex;
 use registry_support::clock::now_ms;
 use registry_wording::text;
 use serde::Serialize;
@@ -329,7 +330,7 @@ async fn last_log_index(target: &Target) -> Result<u64> {
     Ok(comparable(&nodes).into_iter().map(|of| of.last_log_index).max().unwrap_or(0))
 }
 
-async fn presence(target: &Target, log: &ProbeLog) -> Result<registry_client::probe::Presence> {
+async fn presence(target: &Target, log: &ProbeLog) -> Result<registry_cluster::probe::Presence> {
     let endpoints = target.nodes.iter().map(|node| node.endpoint.clone()).collect();
     let registry = impatient(target.officer()?, endpoints, PATIENCE)?;
     Ok(log.presence(&registry).await?)

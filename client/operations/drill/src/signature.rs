@@ -165,7 +165,7 @@ mod test_signer;
 
 #[cfg(test)]
 mod tests {
-    use registry_client::pki;
+    use registry_pki as pki;
     use serde_json::json;
 
     use super::test_signer::{STATE, authority, sign};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail, ensure};
 use figment::Figment;
 use figment::providers::{Format as _, Toml};
-use registry_client::probe::ProbeAccount;
+use registry_cluster::probe::ProbeAccount;
 use registry_client::{Cluster, Identity, OperatorClient};
 use registry_support::errors::Usage;
 use registry_wording::text;

@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use std::time::Instant;
 
 use anyhow::{Context as _, Result};
-use registry_client::probe::impatient;
+use registry_cluster::probe::impatient;
 use registry_client::proto::{GetJournalRequest, ListEventsRequest, WatchEventsReply};
 use registry_client::{ClientError, FeedPosition, RegistryClient};
 use serde::Serialize;

@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use anyhow::{Result, bail};
 use registry_client::proto::{Account, FindAccountsRequest};
-use registry_client::sample::uscc::{self, UsccError};
+use registry_market_files::sample::uscc::{self, UsccError};
 use registry_client::{ClientError, Holder, RejectedError};
 use registry_presentation::say;
 use registry_support::errors::{Malformed, Usage};

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::process::ExitCode;
 
 use registry_client::backup::BackupError;
-use registry_client::journal::{AuditError, Finding, StateError, kind_name};
-use registry_client::recovery::PlanError;
+use registry_audit::{AuditError, Finding, StateError, kind_name};
+use registry_cluster::recovery::PlanError;
 use registry_client::recovery_report::ReportError;
 use registry_client::sealed_override::OverrideError;
 use registry_client::workflow::WorkflowError;

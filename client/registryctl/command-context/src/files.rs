@@ -6,10 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use registry_client::proto::Trade;
-use registry_client::sample::{
-    DayTrade, Population, SampleFileError, read_trade_table_with, write_day_trades,
-};
-use registry_client::workflow::wire_day_trade;
+use registry_market_files::sample::{DayTrade, Population, SampleFileError, read_trade_table_with, write_day_trades};
+use registry_market_files::load::wire_day_trade;
 use registry_presentation::say;
 use registry_support::output_file::{Audience, OutputFile};
 use registry_support::table_file::{Rows, misread, opened, report_notes, rows};
@@ -153,7 +151,7 @@ fn workbook(csv: &[u8], sheet: &str) -> Result<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    use registry_client::sample::read_trade_table;
+    use registry_market_files::sample::read_trade_table;
     use registry_support::errors::{Advice, Place};
     use registry_tables::Problem;
 

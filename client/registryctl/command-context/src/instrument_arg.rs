@@ -3,7 +3,7 @@
 
 use std::convert::Infallible;
 
-use registry_client::sample::instrument_on_wire;
+use registry_market_files::sample::instrument_on_wire;
 use registry_support::text::narrow;
 
 /// Converts an instrument code as the exchange publishes it, such as `CEA25`, to its name in the

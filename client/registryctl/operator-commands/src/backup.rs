@@ -6,13 +6,11 @@ use std::time::Instant;
 use anyhow::Result;
 use clap::{ArgGroup, Args, Subcommand};
 use registry_client::backup::archive::{ArchiveReport, ArchiveWriter, verify_archive};
-use registry_client::backup::{
-    BackupClient, BackupError, CreateOptions, FollowOptions, RestoreOptions, VerifiedBackup,
-    create, follow, read_manifest, restore, verify_folder, verify_join,
-};
+use registry_client::backup::{BackupClient, BackupError, CreateOptions, FollowOptions, RestoreOptions, VerifiedBackup, create, follow, read_manifest, restore, verify_folder, verify_join};
 use registry_client::proto::{BackupManifest, GetStatusReply};
 use registry_client::signed::PeerAuthority;
-use registry_client::{NodeStatus, hex, is_superseded};
+use registry_client::{NodeStatus, hex};
+use registry_cluster::is_superseded;
 use registry_command_context::global::Global;
 use registry_command_context::progress::bar;
 use registry_command_context::stop::stop_asked;

@@ -1,6 +1,6 @@
 //! Formats times and numbers for use in sentences.
 
-use registry_client::sample::BEIJING;
+use registry_client::BEIJING;
 use time::OffsetDateTime;
 use time::macros::format_description;
 

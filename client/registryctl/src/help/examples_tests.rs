@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use registry_client::sample::uscc;
+use registry_market_files::sample::uscc;
 use time::Date;
 use time::macros::format_description;
 

@@ -12,10 +12,8 @@ use polib::metadata::CatalogMetadata;
 use polib::po_file;
 use prost_reflect::DescriptorPool;
 use registry_client::ClientError;
-use registry_client::journal::Finding;
-use registry_presentation::language::catalogue::{
-    self, COMMANDS, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER,
-};
+use registry_audit::Finding;
+use registry_presentation::language::catalogue::{self, COMMANDS, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER};
 use registry_presentation::language::template::Template;
 use registry_presentation::language::{Language, messages};
 
@@ -44,7 +42,10 @@ const SOURCES: [(&str, &[&str]); 4] = [
             "proto/keys/src",
             "proto/proof/src",
             "client/office/tables/src",
+            "client/office/market-files/src",
             "client/support/src",
+            "client/operations/cluster/src",
+            "client/operations/pki/src",
             "client/operations/drill/src",
             "client/operations/offsite/src",
             "client/office/notifier/src",

@@ -219,9 +219,7 @@ fn a_file_that_nobody_signed_moves_nobody() {
 
 #[test]
 fn an_epoch_is_said_anew_under_a_new_peer_authority() {
-    use registry_client::pki::{
-        AuthorityOf, Renewal, forget_authority, renew_node, replace_authority,
-    };
+    use registry_pki::{AuthorityOf, Renewal, forget_authority, renew_node, replace_authority};
 
     let (folder, six) = six();
     let begun = RecoveryEpochRecord::of(signed(&six[3], &plan(&six))).expect("a statement");

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use registry_client::amount::format_fen;
-use registry_client::sample::{DayFigures, DayTrade, GenerateError, Population, PublishedDay};
+use registry_market_files::sample::{DayFigures, DayTrade, GenerateError, Population, PublishedDay};
 use registry_core::random::Random;
 use time::Date;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use registry_client::sample::{AuctionFigures, DayFigures, PublishedDay};
+use registry_market_files::sample::{AuctionFigures, DayFigures, PublishedDay};
 use time::macros::date;
 
 use super::*;

@@ -1,7 +1,7 @@
 //! Generates figures for unpublished days. The price follows a random walk that stays within the
 //! daily limits and ends exactly at a given close.
 
-use registry_client::sample::{DayFigures, SessionPrices};
+use registry_market_files::sample::{DayFigures, SessionPrices};
 use registry_core::random::Random;
 use time::Date;
 

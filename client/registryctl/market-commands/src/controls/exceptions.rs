@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::journal::exceptions::{Report, ReportState, ReportStateError, read_report};
-use registry_client::journal::{AuditError, Date};
+use registry_audit::exceptions::{Report, ReportState, ReportStateError, read_report};
+use registry_audit::{AuditError, Date};
 use registry_client::proto::Stamp;
 use registry_command_context::files;
 use registry_command_context::global::Global;

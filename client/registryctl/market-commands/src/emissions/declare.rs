@@ -4,13 +4,8 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Error, Result};
 use clap::Args;
-use registry_client::emissions::{
-    ComputedMonth, Factors, in_force, is_same_activity, read_months_with, replaced_declaration,
-};
-use registry_client::proto::{
-    Declaration, DeclareEmissionsRequest, ListDeclarationsRequest, ListFactorsRequest,
-    ListFirmsRequest, MonthFigures, PreviewDeclarationsRequest, Stamp,
-};
+use registry_market_files::emissions::{ComputedMonth, Factors, in_force, is_same_activity, read_months_with, replaced_declaration};
+use registry_client::proto::{Declaration, DeclareEmissionsRequest, ListDeclarationsRequest, ListFactorsRequest, ListFirmsRequest, MonthFigures, PreviewDeclarationsRequest, Stamp};
 use registry_client::{ClientError, ReadClient, hex};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::{Global, Origin};

@@ -11,7 +11,7 @@ pub(crate) mod view;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use registry_client::sample::BEIJING;
+use registry_client::BEIJING;
 use registry_command_context::global::Global;
 use registry_presentation::output::Page;
 use time::OffsetDateTime;

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::emissions::in_force;
+use registry_market_files::emissions::in_force;
 use registry_client::proto::{Declaration, ListDeclarationsRequest, ListFirmsRequest};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;

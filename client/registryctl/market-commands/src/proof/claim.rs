@@ -5,7 +5,7 @@
 
 use registry_client::amount::format_fen;
 use registry_client::hex;
-use registry_client::journal::{Event, Movement, PledgeState, StatementFigures, What};
+use registry_audit::{Event, Movement, PledgeState, StatementFigures, EventKind as What};
 use registry_client::proto::PledgeStatus;
 use registry_presentation::output::{Page, Record};
 use sha2::{Digest as _, Sha256};

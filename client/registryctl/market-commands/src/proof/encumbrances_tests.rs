@@ -1,8 +1,6 @@
 //! The verdict and the tables of a search report.
 
-use registry_client::journal::{
-    ComingSurrender, Date, EncumbranceReport, Event, InstrumentEncumbrances, What,
-};
+use registry_audit::{ComingSurrender, Date, EncumbranceReport, Event, InstrumentEncumbrances, EventKind as What};
 
 use super::claim::Claim;
 use super::encumbrances::page;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use registry_client::keys::{self, KeyReference, ModuleError, SigningKey, Uri, UriError};
-use registry_client::pki::new_signing_key;
+use registry_pki::new_signing_key;
 use registry_client::proof::PublicKey;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
-use registry_client::health::{Health, most_specific_error};
+use registry_cluster::health::{Health, most_specific_error};
 use registry_client::hex;
 use registry_client::proof::{Policy, draft_policy};
 use registry_client::proto::controlled_command::Command;

@@ -1,6 +1,6 @@
 //! Certificates as people bring them, and on paper.
 
-use registry_client::journal::{Event, PledgeState, What};
+use registry_audit::{Event, PledgeState, EventKind as What};
 use registry_client::proof::Policy;
 use registry_support::text::decode_text;
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::journal::{Event, What};
+use registry_audit::{Event, EventKind as What};
 use registry_client::proof::{Cosigned, Policy, SignedCheckpoint};
 use registry_command_context::duration::Period;
 use registry_command_context::exit::CERTIFICATE_REFUSED;

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use registry_client::proof::SecretKey;
-use registry_client::{folder, key_file, new_request_id, pem, pki};
+use registry_client::{folder, key_file, new_request_id, pem};
+use registry_pki as pki;
 use registry_command_context::identities::{self, NEXT_SIGNING_KEY, SIGNING_KEY};
 use registry_command_context::passphrase;
 use registry_presentation::say;

@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use registry_client::pki::{self, Certificates};
+use registry_pki as pki;
+use registry_pki::Certificates;
 use registry_client::{Identity, key_file, pem};
 use registry_command_context::context::{Settings, Source, command, whoami};
 use registry_command_context::global::Global;

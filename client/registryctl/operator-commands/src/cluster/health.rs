@@ -1,12 +1,13 @@
-//! Presents the health of nodes, and compares their state digests. `registry_client::health` has the
+//! Presents the health of nodes, and compares their state digests. `registry_cluster::health` has the
 //! definition of a healthy node.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use registry_client::health::Ailment;
-pub(crate) use registry_client::health::Health;
+use registry_cluster::health::Ailment;
+pub(crate) use registry_cluster::health::Health;
 use registry_client::proto::GetStatusReply;
-use registry_client::{NodeStatus, comparable};
+use registry_client::NodeStatus;
+use registry_cluster::comparable;
 use registry_presentation::sentence;
 
 /// Returns the value of a node's field `health`.

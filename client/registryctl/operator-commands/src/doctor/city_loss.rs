@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use anyhow::{Result, ensure};
-use registry_client::health::Ailment;
+use registry_cluster::health::Ailment;
 use registry_client::proto::{Topology, VoterSet};
 use registry_presentation::language::worded;
 use registry_presentation::output::Record;

@@ -1,7 +1,7 @@
 //! Checks whether the cluster serves, and reports each node's own findings and alarms.
 
-use registry_client::health::{Sickness, fitness};
-use registry_client::is_superseded;
+use registry_cluster::health::{Sickness, fitness};
+use registry_cluster::is_superseded;
 use registry_client::proto::{Alarm, GetStatusReply};
 use registry_command_context::operations::is_not_authorised;
 use registry_presentation::language::messages;

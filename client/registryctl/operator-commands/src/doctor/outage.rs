@@ -1,6 +1,6 @@
 //! Tells a lost city from a broken link, when the cluster does not serve.
 
-use registry_client::health::Ailment;
+use registry_cluster::health::Ailment;
 use registry_presentation::sentence;
 
 use super::finding::{Code, Finding, Findings};

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::recovery::ChoiceError;
+use registry_cluster::recovery::{choose_ledger, ChoiceError};
 use registry_command_context::confirmation;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
@@ -24,7 +24,7 @@ impl Choose {
             );
             confirmation::ask(global, &[warning], city)?;
         }
-        let choice = operator.choose_ledger(city).await.map_err(|error| match error {
+        let choice = choose_ledger(&operator, city).await.map_err(|error| match error {
             ChoiceError::Client(error) => anyhow::Error::from(error),
             other => other.into(),
         })?;

@@ -8,7 +8,7 @@ use registry_client::ClientError;
 use registry_client::actor::is_node;
 use registry_client::proto::Event;
 use registry_client::proto::event::What;
-use registry_client::recovery::{Bookings, Branch, Comparison, SplitError};
+use registry_cluster::recovery::{compare_ledgers, bookings_of_branch, Bookings, Branch, Comparison, SplitError};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::{language, say, sentence, views};
@@ -27,7 +27,7 @@ pub struct Compare {
 impl Compare {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let client = global.operator()?;
-        let comparison = client.compare_ledgers().await.map_err(|error| match error {
+        let comparison = compare_ledgers(&client).await.map_err(|error| match error {
             SplitError::Client(error @ ClientError::Unavailable { .. }) => {
                 let advice = "start a node of each ledger, and list both in --endpoints. A wiped ledger \
                               can no longer be compared";
@@ -40,7 +40,7 @@ impl Compare {
         let after = self.after_event.max(common_events);
         let (mut events, mut requests, mut accounts) = (Vec::new(), Vec::new(), Vec::new());
         for branch in &branches {
-            let own = client.bookings_of_branch(branch, after, self.limit).await?;
+            let own = bookings_of_branch(&client, branch, after, self.limit).await?;
             if branch.is_superseded {
                 requests.extend(requests_to_repeat(&own));
                 accounts.extend(accounts_to_restrict(&own));

@@ -7,7 +7,7 @@ use anyhow::{Result, bail};
 use registry_client::backup::archive::end_of_archive;
 use registry_client::backup::are_rivals;
 use registry_client::proto::RecoveryPlan;
-use registry_client::recovery::{Proof, Survey};
+use registry_cluster::recovery::{Proof, Survey};
 use registry_presentation::{say, sentence};
 use registry_support::errors::Usage;
 use serde_json::{Value, json};

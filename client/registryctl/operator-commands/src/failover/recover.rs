@@ -6,12 +6,10 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use futures::future::join_all;
-use registry_client::health::Ailment;
-use registry_client::health::fitness;
-use registry_client::proto::GetStatusReply;
-use registry_client::proto::{ApproveRecoveryReply, RecoveryPlan, Survivor};
-use registry_client::recovery::{NextPlan, Proof, SealedOverride, Survey, plan_sha256};
-use registry_client::{ClientError, OperatorClient, hex};
+use registry_cluster::health::{Ailment, fitness};
+use registry_client::proto::{GetStatusReply, ApproveRecoveryReply, RecoveryPlan, Survivor};
+use registry_cluster::recovery::{survey, NextPlan, Proof, Survey, plan_sha256};
+use registry_client::{SealedOverride, ClientError, OperatorClient, hex};
 use registry_command_context::awaited::awaited;
 use registry_command_context::global::Global;
 use registry_command_context::{confirmation, exit};
@@ -145,7 +143,7 @@ impl Recover {
         let sealed = sealed_file.as_ref().map(SealedFile::opened).transpose()?;
         let mut refused: Option<(RecoveryPlan, anyhow::Error)> = None;
         let (prepared, approved_at) = loop {
-            let mut survey = operator.survey(&self.lost).await?;
+            let mut survey = survey(&operator, &self.lost).await?;
             let (plan, proof) = self.plan(&mut survey, sealed.is_some())?;
             match refused.take() {
                 Some((before, error)) if before == plan => return Err(error),
@@ -291,7 +289,7 @@ impl Recover {
 impl Approve {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let operator = global.operator()?;
-        let mut survey = operator.survey(&self.lost).await?;
+        let mut survey = survey(&operator, &self.lost).await?;
         let mut plan = survey.next_plan(&self.lost, self.with_override, self.accept_loss)?.plan;
         let seen = self.plan.to_ascii_lowercase();
         if self.accept_loss && !hex(&plan_sha256(&plan)).starts_with(&seen) {

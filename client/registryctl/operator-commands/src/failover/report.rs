@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use prost::Message as _;
 use registry_client::proto::SignedDocument;
-use registry_client::recovery::{Proof, plan_sha256};
+use registry_cluster::recovery::{last_recovery, Proof, plan_sha256};
 use registry_client::recovery_report::{VerifiedRecovery, verify_reports};
 use registry_client::signed::PeerAuthority;
 use registry_client::{hex, unhex};
@@ -47,7 +47,7 @@ pub struct Report {
 impl Report {
     pub async fn run(&self, global: &Global) -> Result<Page> {
         let operator = global.operator()?;
-        let Some((survey, plan)) = operator.last_recovery().await? else {
+        let Some((survey, plan)) = last_recovery(&operator).await? else {
             bail!(Usage("none of the responding nodes has been through a recovery".to_owned()));
         };
         let after = serving(&operator, &survey, &plan).await?;

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::preflight::{Check, Planned};
+use registry_cluster::health::observe;
+use registry_cluster::preflight::{Check, Planned};
 use registry_client::proto::{HandOverReply, PreferCityRequest};
 use registry_client::{ClientError, OperatorClient};
 use registry_command_context::exit;
@@ -107,7 +108,7 @@ async fn retry_while_transient<T>(
 
 /// Queries every node and runs the preflight checks for the planned action.
 async fn looked(operator: &OperatorClient, planned: Planned<'_>) -> Vec<Check> {
-    operator.observe(None).await.preflight(planned)
+    observe(operator, None).await.preflight(planned)
 }
 
 pub(crate) fn check_lines(checks: &[Check]) -> Vec<Record> {

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Result, bail};
 use prost::Message as _;
 use registry_client::backup::{BACKUP_MANIFEST, BackupClient, BackupSession};
-use registry_client::is_superseded;
+use registry_cluster::is_superseded;
 use registry_client::proto::BackupManifest;
 use registry_command_context::global::Global;
 use registry_command_context::progress::bar;

@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
-use registry_client::pki::{self, Applicant, AuthorityOf, Certificates};
+use registry_pki as pki;
+use registry_pki::{Applicant, AuthorityOf, Certificates};
 use registry_command_context::context::{Contexts, Settings, command};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};

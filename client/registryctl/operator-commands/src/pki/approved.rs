@@ -4,7 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use registry_client::pki::{self, Applicant, AuthorityOf, Certificates, SigningRequest};
+use registry_pki as pki;
+use registry_pki::{Applicant, AuthorityOf, Certificates, SigningRequest};
 use registry_presentation::say;
 use registry_support::application::{ApplicationFile, Person};
 use registry_support::errors::Place;

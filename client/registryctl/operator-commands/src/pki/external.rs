@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf, absolute};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
-use registry_client::pki::{Applicant, AuthorityOf, Certificates, SigningRequest};
+use registry_pki::{Applicant, AuthorityOf, Certificates, SigningRequest};
 use registry_presentation::say;
 
 use super::files::{self, Readers};

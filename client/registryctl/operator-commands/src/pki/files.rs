@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use registry_client::pki::{Applicant, AuthorityOf};
+use registry_pki::{Applicant, AuthorityOf};
 use registry_client::{folder, key_file, pem};
 use registry_command_context::context::Contexts;
 use registry_presentation::say;

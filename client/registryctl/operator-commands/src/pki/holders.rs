@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::ValueEnum as _;
-use registry_client::pki::Applicant;
+use registry_pki::Applicant;
 use registry_presentation::say;
 use registry_support::errors::{Place, Usage};
 

@@ -5,7 +5,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use registry_client::pki::{self, AuthorityOf, InventoryEntry};
+use registry_pki as pki;
+use registry_pki::{AuthorityOf, InventoryEntry};
 use registry_presentation::language::worded;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::sentence;

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::{ArgGroup, Args};
-use registry_client::pki::{self, Applicant, AuthorityOf, Certificates, Layout};
+use registry_pki as pki;
+use registry_pki::{Applicant, AuthorityOf, Certificates, Layout};
 use registry_client::proto::ListPersonsRequest;
 use registry_command_context::context::Source;
 use registry_command_context::global::Global;
@@ -135,7 +136,7 @@ impl Sign {
         let trust = self.check(&all)?;
         for port in PORTS {
             if trust.replaces(&self.dir, port) {
-                registry_client::pki::keep_authorities(&self.dir, port)?;
+                registry_pki::keep_authorities(&self.dir, port)?;
             }
             trust.install(&self.dir, port)?;
         }

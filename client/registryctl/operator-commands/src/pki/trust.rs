@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Result, anyhow, ensure};
-use registry_client::pki::{self, AuthorityOf, Certificates};
+use registry_pki as pki;
+use registry_pki::{AuthorityOf, Certificates};
 use registry_presentation::say;
 
 use super::files::{self, Readers, authority_file};

@@ -41,7 +41,7 @@ pub(super) async fn changed(folder: &Folder, ahead_ms: i64) -> Result<()> {
 
 /// Returns the date in Beijing on a clock that is ahead of the machine's clock.
 pub(super) fn today(ahead_ms: i64) -> Date {
-    now(ahead_ms).to_offset(registry_client::sample::BEIJING).date()
+    now(ahead_ms).to_offset(registry_client::BEIJING).date()
 }
 
 fn now(ahead_ms: i64) -> OffsetDateTime {

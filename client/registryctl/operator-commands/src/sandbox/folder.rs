@@ -5,7 +5,8 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
-use registry_client::{hex, pki, random_bytes};
+use registry_client::{hex, random_bytes};
+use registry_pki as pki;
 use registry_presentation::say;
 use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};

@@ -1,6 +1,6 @@
 //! Formats keys and values for display.
 
-use registry_client::sample::BEIJING;
+use registry_client::BEIJING;
 use registry_support::text::{plain, visible};
 use serde_json::Value;
 use time::OffsetDateTime;

@@ -107,7 +107,7 @@ pub fn what(event: &Event) -> (String, Map<String, Value>) {
 
 #[cfg(test)]
 mod tests {
-    use registry_client::journal::{self, kind_name};
+    use registry_audit::kind_name;
 
     use super::*;
 
@@ -127,7 +127,7 @@ mod tests {
     #[test]
     fn the_audit_names_kinds_as_events_do() {
         let events = include_str!("../../../../../proto/registry/v1/event.proto");
-        for kind in journal::What::NAMES {
+        for kind in registry_audit::What::NAMES {
             let name = format!(" {} = ", kind_name(kind));
             assert!(events.contains(&name), "{name} is the audit's only");
         }

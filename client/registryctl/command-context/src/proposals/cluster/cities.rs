@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use registry_client::ClientError;
-use registry_client::health::{Health, most_specific_error};
-use registry_client::preflight::Planned;
+use registry_cluster::health::{observe, Health, most_specific_error};
+use registry_cluster::preflight::Planned;
 use registry_client::proto::Topology;
 use registry_presentation::sentence;
 
@@ -35,7 +35,7 @@ impl Lookup {
             "after the approval, acknowledged writes are no longer guaranteed to be stored in \
              {city}: if the other city is then lost, those writes are lost too"
         )];
-        let checks = self.operator.observe(None).await.preflight(Planned::Leave(city));
+        let checks = observe(&self.operator, None).await.preflight(Planned::Leave(city));
         effects.extend(checks.into_iter().filter(|check| !check.passed).map(|check| {
             let (what, found) = (check.what, check.found);
             sentence!("this check currently fails: {what}: {found}")

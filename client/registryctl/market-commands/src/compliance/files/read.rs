@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Read;
 
 use registry_client::proto::{Activity, FirmRow, Installation, VerifiedFigures};
-use registry_client::sample::credit_code;
+use registry_market_files::sample::credit_code;
 use registry_client::unhex;
 use registry_presentation::say;
 use registry_tables::{Fault, Options, Problem, Row, Table};

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use registry_client::journal::{CashPot, Event, ParameterName, Posting, What};
-use registry_client::sample::BEIJING;
+use registry_audit::{CashPot, Event, ParameterName, Posting, EventKind as What};
+use registry_client::BEIJING;
 use time::OffsetDateTime;
 
 #[derive(Default)]

@@ -1,6 +1,6 @@
 //! The findings that depend on events which today's rules no longer produce.
 
-use registry_client::journal::{CashPot, Date, Posting, What};
+use registry_audit::{CashPot, Date, Posting, EventKind as What};
 
 use super::*;
 

@@ -11,13 +11,10 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::ReadClient;
+use registry_client::{ReadClient, BEIJING};
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::verify_pledges_reply::Outcome;
-use registry_client::proto::{
-    AssumedFall, Consistency, ListPledgesReply, ListPledgesRequest, PledgeStatus, Stamp,
-};
-use registry_client::sample::BEIJING;
+use registry_client::proto::{AssumedFall, Consistency, ListPledgesReply, ListPledgesRequest, PledgeStatus, Stamp};
 use registry_command_context::global::Global;
 use registry_command_context::{files, own};
 use registry_presentation::language;

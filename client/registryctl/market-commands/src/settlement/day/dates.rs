@@ -1,16 +1,16 @@
 //! Determines the day on which trades were made, in Beijing time.
 
-use crate::row::place_of_trade;
 use anyhow::{Error, Result};
 use registry_client::proto::Trade;
-use registry_client::sample::BEIJING;
-use registry_client::{ClientError, RejectedError};
+use registry_client::{BEIJING, ClientError, RejectedError};
 use registry_presentation::say;
 use registry_support::errors::{Advice, Place};
 use registry_support::table_file::Rows;
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
 use time::{Date, OffsetDateTime};
+
+use crate::row::place_of_trade;
 
 /// Returns the row and time of the first trade that was not made on `date`. Also returns `None` for
 /// an invalid date, which the registry rejects.

@@ -1,7 +1,7 @@
 //! The facts that a readiness report takes from one signed drill report.
 
 use anyhow::{Result, ensure};
-use registry_client::sample::BEIJING;
+use registry_client::BEIJING;
 use registry_drill::report::FORMAT;
 use registry_presentation::say;
 use serde::Deserialize;

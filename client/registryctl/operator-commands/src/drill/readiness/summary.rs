@@ -1,7 +1,7 @@
 //! Sums up the drill reports of a period. The table, the JSON and the HTML page all show this
 //! summary.
 
-use registry_client::sample::BEIJING;
+use registry_client::BEIJING;
 use registry_drill::drills::Drill;
 use registry_presentation::language::{self, titled};
 use registry_presentation::sentence;

@@ -3,7 +3,7 @@ mod test_signer;
 
 use std::fs;
 
-use registry_client::pki;
+use registry_pki as pki;
 use registry_command_context::exit;
 use registry_drill::drills::Drill;
 use registry_drill::signature::{KEY, Signature, report_sha256};
