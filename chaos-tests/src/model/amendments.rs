@@ -343,6 +343,9 @@ impl Model {
         if contract.other.is_some() {
             return refuse(Reason::SubstitutionOpen, "pledge_id");
         }
+        if contract.refuse_evasion(LoanParty::Firm).is_err() {
+            return refuse(Reason::PledgeNotActive, "pledge_id");
+        }
         self.check_offer_may_bind(contract.pledgor, "pledge_id")?;
         self.check_may_trade(contract.pledgor, "pledge_id")
     }

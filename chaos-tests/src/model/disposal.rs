@@ -2,7 +2,7 @@
 
 use registry_ledger::journal::CashControl;
 use registry_ledger::{
-    BankId, Date, Fen, PledgeId, PledgeState, Reason, Receipt, Reversible, Trade,
+    BankId, Date, DayState, Fen, PledgeId, PledgeState, Reason, Receipt, Reversible, Trade,
 };
 
 use super::day::amount;
@@ -16,6 +16,11 @@ impl Model {
     /// One trade takes its tonnes from the pledge; refused, it takes none.
     pub(super) fn sell_pledged(&mut self, id: PledgeId, date: Date, trade: &Trade) -> Outcome {
         let contract = self.contract(id)?.clone();
+        if let Some(day) = self.days.get(&date).filter(|day| day.state == DayState::Open)
+            && day.before.known.contains_key(&trade.number)
+        {
+            self.check_trade(day, &day.before, trade, Sale::Enforced, "trade")?;
+        }
         let is_agreed = contract.loan.sale.is_some_and(|(_, ends)| self.now < ends);
         if !is_agreed {
             self.contract_in(id, &[PledgeState::Enforcing])?;

@@ -124,7 +124,10 @@ impl Model {
                 year: owed.year,
                 verified: owed.verified,
                 shortfall: Quantity(fits(missing.max(0))),
-                deadline: self.surrender_deadline(owed.year),
+                deadline: match missing > 0 {
+                    true => self.own_deadline(account, owed.year),
+                    false => self.surrender_deadline(owed.year),
+                },
             });
         }
         lines

@@ -192,6 +192,7 @@ topic! { parameters:
 
 topic! { pledge_search:
     a_firm_sees_who_searched
+    a_report_has_the_firms_own_deadline
     a_part_of_a_name_selects_no_firm
     a_private_pledge_needs_a_consent_or_a_code
     a_report_shows_pledges_to_other_banks
@@ -207,6 +208,9 @@ topic! { pledges:
     a_pledge_is_found_by_its_filing_reference
     a_pledge_is_recognised_from_offer_to_release
     a_province_gives_no_collateral
+    an_agreed_sale_waits_for_an_early_default
+    releasable_collateral_leaves_no_shortfall
+    officers_see_a_repeated_contract
     a_reversed_agreed_sale_restores_a_secured_debt
     a_slip_frees_no_collateral
     a_wrong_offer_changes_nothing

@@ -60,6 +60,9 @@ pub(crate) const NO_MODES: u32 = 17;
 /// without a dispute or an objection, and the payments between banks have numbers.
 pub(crate) const AUTOMATIC_DAYS: u32 = 17;
 
+/// First rules version in which a search report's deadline includes the firm's grace period.
+pub(crate) const GRACE_IN_SEARCHES: u32 = 17;
+
 /// First rules version with dated parameters, per-year eligible vintages, a limit on
 /// pre-allocation, and surrender by others on a firm's behalf.
 pub(crate) const DATED_PARAMETERS: u32 = 7;

@@ -18,6 +18,22 @@ impl Model {
         account: AccountId,
         year: ComplianceYear,
     ) -> bool {
+        self.days_behind(account, year).into_iter().any(|day| {
+            day < beijing_day(self.now) && !self.is_delivery_awaited(day) && !self.is_opening_awaited(day)
+        })
+    }
+
+    /// Returns the day by which a firm with a shortfall must apply, including its grace period.
+    pub(in crate::model) fn own_deadline(&self, account: AccountId, year: ComplianceYear) -> Date {
+        let deadline = self.surrender_deadline(year);
+        if beijing_day(self.now) <= day_number(deadline) || self.was_ever_behind(account, year) {
+            return deadline;
+        }
+        self.days_behind(account, year).into_iter().min().and_then(date_of).unwrap_or(deadline)
+    }
+
+    /// Returns the past and future due days for which the firm has applied for too little.
+    fn days_behind(&self, account: AccountId, year: ComplianceYear) -> Vec<i64> {
         let deadline = day_number(self.surrender_deadline(year));
         let emissions: Vec<_> =
             self.emissions().iter().filter(|it| (it.account, it.year) == (account, year)).collect();
@@ -38,9 +54,7 @@ impl Model {
         let mut late = self.purchases_delivered_late(account, &days);
         late.extend(due_days.iter().min().and_then(|due| self.allocated_late(account, year, *due)));
         days.extend(late.iter().map(|(period, _)| period.end));
-        days.retain(|day| *day < beijing_day(self.now) && !self.is_delivery_awaited(*day));
-        days.retain(|day| !self.is_opening_awaited(*day));
-        days.into_iter().any(|day| {
+        days.retain(|&day| {
             let mut applied = self.applied_through(&own, day);
             if due_days.iter().min() == Some(&day) {
                 applied = applied.min(most_at_once(&own, day));
@@ -52,7 +66,8 @@ impl Model {
                 due_days[i] <= day
                     && emissions[i..].iter().all(|it| i128::from(it.verified.0) > applied)
             })
-        })
+        });
+        days
     }
 
     /// Returns the days on which a firm's allocation after `due` counts as applied for, and its tonnes.

@@ -22,10 +22,24 @@ impl Compliance {
     /// Returns whether the firm missed a due date: by that date, it had applied to surrender less
     /// than it owed.
     pub(crate) fn was_late(&self, account: u64, year: u64, in_force: InForce<'_>) -> bool {
+        self.unmet_days(account, year, in_force).into_iter().any(|day| {
+            day < in_force.today && !in_force.awaits_delivery(day) && !in_force.awaits_opening(day)
+        })
+    }
+
+    /// Returns the firm's next due day, if the year's deadline has passed and the firm is not late.
+    pub(crate) fn extended_deadline(&self, account: u64, year: u64, in_force: InForce<'_>) -> Option<i64> {
+        let first = self.unmet_days(account, year, in_force).into_iter().min();
+        first.filter(|_| !self.was_late(account, year, in_force))
+    }
+
+    /// Returns the past and future due days that the firm's applications do not meet. Until the
+    /// year's deadline has passed, there is no such day.
+    fn unmet_days(&self, account: u64, year: u64, in_force: InForce<'_>) -> Vec<i64> {
         let InForce { parameters, lists, today, .. } = in_force;
         let deadline = parameters.surrender_deadline(year, today).filter(|last| *last < today);
         let Some((owed, deadline)) = self.owed.get(&(year, account)).zip(deadline) else {
-            return false;
+            return Vec::new();
         };
         // Each correction of the emissions can have its own due day. Go through the records from
         // newest to oldest, and collect each due day with the tonnes due by then. A later downward
@@ -66,10 +80,7 @@ impl Compliance {
         let first_due = demands.iter().map(|(due, _)| *due).min().unwrap_or(deadline);
         late.extend(self.late_allocations((account, year), first_due, in_force));
         days.extend(late.iter().map(|it| it.excused_days.end));
-        days.retain(|day| {
-            *day < today && !in_force.awaits_delivery(*day) && !in_force.awaits_opening(*day)
-        });
-        days.into_iter().any(|day| {
+        days.retain(|&day| {
             let last_ms = end_of_day_ms(day);
             let counts = |span: &&Span| {
                 span.applied_ms <= last_ms && span.declined_ms.is_none_or(|at| day < grace_ends(at))
@@ -86,7 +97,8 @@ impl Compliance {
             let excused = late.iter().filter(|it| it.excused_days.contains(&day));
             applied += excused.map(|it| it.tonnes).sum::<i128>();
             demands.iter().any(|(due, tonnes)| *due <= day && *tonnes > applied)
-        })
+        });
+        days
     }
 }
 

@@ -66,7 +66,7 @@ impl Pledge {
         parties.into_iter().find_map(|(party, is_it)| is_it.then_some(party))
     }
 
-    fn awaits_early_default(&self) -> bool {
+    pub(super) fn awaits_early_default(&self) -> bool {
         self.amendments.pending.as_ref().is_some_and(|it| it.0.early_default.is_some())
     }
 

@@ -214,11 +214,12 @@ impl Pledges {
                 let is_agreed = self.get(parties.pledge)?.amendments.sale.is_some();
                 let pledge =
                     self.in_stage(parties, if is_agreed { &RUNNING } else { &[Stage::Enforcing] })?;
+                let is_contested = pledge.awaits_early_default();
                 if let Some((allowed, _, ends_ms)) = &mut pledge.amendments.sale {
                     *allowed = allowed.saturating_sub(*tonnes);
                     holds(
                         "whether the sale keeps to the parties' agreement",
-                        *allowed >= 0 && now_ms < *ends_ms,
+                        *allowed >= 0 && now_ms < *ends_ms && !is_contested,
                     )?;
                 }
                 check_not_stayed(pledge)?;

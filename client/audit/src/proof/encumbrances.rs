@@ -2,6 +2,8 @@
 
 use super::certificates::equal;
 use crate::auditor::Auditor;
+use crate::cluster::GRACE_IN_SEARCHES;
+use crate::compliance::in_force;
 use crate::controls::outflows::needed_for_trades;
 use crate::finding::CheckResult;
 use crate::journal::code::{Instrument, PositionPart, RestrictionScope, beijing_days};
@@ -43,7 +45,7 @@ impl Auditor {
             }
         }
         equal("quantities stated in the search report", &lines, &report.instruments)?;
-        self.check_coming_surrenders(report, today)
+        self.check_coming_surrenders(event, report)
     }
 
     /// Returns whether the account can pledge nothing. The report's flags have been checked.
@@ -124,14 +126,18 @@ impl Auditor {
         Ok([pledged, offered, stayed])
     }
 
-    fn check_coming_surrenders(&self, report: &EncumbranceReport, today: i64) -> CheckResult {
+    fn check_coming_surrenders(&self, event: &Event, report: &EncumbranceReport) -> CheckResult {
+        let in_force = in_force!(self, event);
         let mut expected = Vec::new();
         for year in self.compliance.years().into_iter().rev() {
             let owed = self.compliance.verified_and_surrendered(report.account, year);
             let Some((verified, surrendered)) = owed else { continue };
             let shortfall = (i128::from(verified) - surrendered).max(0);
             if shortfall > 0 || expected.is_empty() {
-                let deadline = self.parameters.surrender_deadline(year, today);
+                let deadline = (shortfall > 0 && in_force.rules_version >= GRACE_IN_SEARCHES)
+                    .then(|| self.compliance.extended_deadline(report.account, year, in_force))
+                    .flatten()
+                    .or_else(|| self.parameters.surrender_deadline(year, in_force.today));
                 expected.insert(0, (year, verified, shortfall, deadline));
             }
         }

@@ -54,7 +54,7 @@ fn for_message(id: &str) -> Option<&'static str> {
         }
         "controls.no_objection" => "have the buyer or the seller run `day objection raise` first",
         "pledge.no_search_consent" => {
-            "nothing was searched; the firm allows a search with `search-consent give`, and no other consent does"
+            "nothing was searched; the firm allows a search with `consent give --search`, and no other scope does"
         }
         "pledge.no_consent_to_withdraw" => "find the bank with `search-consent list`",
         "pledge.certificate_private" => "ask the firm or its lender for the certificate",

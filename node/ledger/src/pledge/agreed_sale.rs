@@ -28,6 +28,11 @@ impl Ledger {
             let message = messages::substitution_open(pledge.id.0);
             return Err(Rejection::new(Reason::SubstitutionOpen, FIELD, message));
         }
+        // A sale would end the lender's request, so the firm could evade the default with one tonne.
+        if pledge.awaits_early_default() {
+            let message = messages::early_default_pending(pledge.id.0);
+            return Err(Rejection::new(Reason::PledgeNotActive, FIELD, message));
+        }
         self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
         self.check_outflow(Outflow::new(pledge.pledgor, Purpose::TradeAcceptance), FIELD)
     }

@@ -406,9 +406,7 @@ fn pending_since(pledge: &Pledge, version: u32) -> Result<&PendingAmendment, Rej
 
 /// Rejects a firm's attempt to decline or replace a pending early default.
 fn require_no_early_default(party: LoanParty, pledge: &Pledge) -> Result<(), Rejection> {
-    let is_pending =
-        pledge.loan.pending.as_ref().is_some_and(|it| it.amendment.early_default.is_some());
-    if party == LoanParty::Firm && is_pending {
+    if party == LoanParty::Firm && pledge.awaits_early_default() {
         let message = messages::early_default_pending(pledge.id.0);
         return Err(Rejection::new(Reason::NotCounterparty, FIELD, message));
     }

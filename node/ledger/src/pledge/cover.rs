@@ -48,7 +48,7 @@ pub struct PledgeCover {
     pub shortfall: Fen,
     /// The least quantity to add that removes the shortfall.
     pub cure_quantity: Quantity,
-    /// The largest partial release that the ledger accepts now.
+    /// The largest partial release that the ledger accepts now, and that leaves no shortfall.
     pub releasable: Quantity,
 }
 
@@ -87,8 +87,11 @@ impl Ledger {
         let lent = i128::from(pledge.terms.principal.0).saturating_mul(WHOLE_BP);
         let per_tonne =
             i128::from(known.last_close.0).saturating_mul(pledge.terms.loan_to_value_bp.into());
-        let spare =
-            i128::from(pledge.quantity.0).saturating_sub(divide_up(lent, per_tonne)?).max(0);
+        // A release lowers the contract quantity too, so above the warning line only the debt counts.
+        let is_above_line = price >= pledge.terms.warning_price;
+        let needed = if is_above_line { pledge.terms.principal.0.into() } else { required };
+        let kept = divide_up(lent, per_tonne)?.max(divide_up(needed, price.0.into())?);
+        let spare = i128::from(pledge.quantity.0).saturating_sub(kept).max(0);
         let may_release =
             !pledge.state.is_offer() && pledge.stays == 0 && self.has_fresh_close(known);
         Some(PledgeCover {

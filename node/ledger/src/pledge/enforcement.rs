@@ -108,6 +108,10 @@ impl Ledger {
         log_index: u64,
     ) -> Result<Receipt, Rejection> {
         let pledge = &*self.known_pledge(id)?;
+        // The first sale has changed the pledge, so any other rejection would hide a repetition.
+        if !self.replays(OldRule::NoAgreedSales) {
+            self.check_not_repeated(date, trade)?;
+        }
         let agreed = pledge.loan.sale.filter(|(_, ends)| self.now() < *ends).map(|(sale, _)| sale);
         if agreed.is_none() {
             if RUNNING.contains(&pledge.state) && !self.replays(OldRule::NoAgreedSales) {

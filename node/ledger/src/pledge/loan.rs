@@ -132,6 +132,10 @@ impl Pledge {
         pending.amendment.assignee.filter(|_| pending.awaits.follows_both_parties())
     }
 
+    pub(super) fn awaits_early_default(&self) -> bool {
+        self.loan.pending.as_ref().is_some_and(|it| it.amendment.early_default.is_some())
+    }
+
     /// Changes the outstanding debt. The contract quantity changes in proportion, rounded up, so that
     /// the required value follows the debt. It does not rise above the collateral.
     pub(super) fn set_principal(&mut self, principal: Fen) {

@@ -14,6 +14,7 @@ use crate::holder::{Restricted, bank_of};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::Rejection;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date, FreezeId, InstrumentCode, Quantity};
 
 /// A firm's allowances and all claims on them. It names no lender, court or counterparty.
@@ -79,6 +80,7 @@ pub struct ComingSurrender {
     pub verified: Quantity,
     /// The verified emissions minus the approved surrenders.
     pub shortfall: Quantity,
+    /// The year's deadline, or the firm's next due date during a grace period.
     pub deadline: Date,
 }
 
@@ -204,7 +206,10 @@ impl Ledger {
                 year: it.year,
                 verified: it.verified,
                 shortfall: it.shortfall(),
-                deadline: self.surrender_terms(it.year).deadline,
+                deadline: match self.replays(OldRule::SearchesIgnoreGrace) {
+                    true => self.surrender_terms(it.year).deadline,
+                    false => self.surrender_terms_of(it, self.today()).deadline,
+                },
             })
             .collect()
     }

@@ -263,6 +263,8 @@ old_rules! {
         OffersAreStrict,
         /// Collateral was sold only under enforcement.
         NoAgreedSales,
+        /// A search report stated the year's deadline, even if the firm had a grace period.
+        SearchesIgnoreGrace,
         /// A payment between banks had no number, and leading zeros made a bank reference new.
         PaymentsAreUnnumbered,
         /// A bank's named staff could give up security without a colleague.

@@ -35,6 +35,13 @@ impl Ledger {
         Ok(self.settle_checked(date, trade, checked, log_index))
     }
 
+    /// Rejects a single trade whose number an open day already has.
+    pub(crate) fn check_not_repeated(&self, date: Date, trade: &Trade) -> Result<(), Rejection> {
+        let day = self.day_for_trades(date).ok();
+        let earlier = day.and_then(|day| day.slot(day.place_of(trade.number)?));
+        earlier.map_or(Ok(()), |slot| check_number(trade, Some(&slot.trade), Place::Immediate))
+    }
+
     /// Checks that a single trade can settle immediately. `from_pledge` is the part of its quantity
     /// that comes from the seller's pledged collateral.
     pub(crate) fn check_single(

@@ -3,7 +3,7 @@
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::proto::{
-    GetConsentedObligationsRequest, ListConsentsReply, ListConsentsRequest,
+    Consent, GetConsentedObligationsRequest, ListConsentsReply, ListConsentsRequest,
     ListSearchConsentsRequest, SetConsentReply, SetConsentRequest, SetIntensityConsentRequest,
 };
 use registry_command_context::account_arg::AccountArg;
@@ -11,7 +11,7 @@ use registry_command_context::global::Global;
 use registry_command_context::own;
 use registry_command_context::paging::{Paging, paged};
 use registry_presentation::output::{Page, Record};
-use registry_presentation::say;
+use registry_presentation::{say, sentence};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 use registry_support::errors::Usage;
@@ -43,7 +43,7 @@ pub enum ConsentCommand {
     },
     /// List the firms' consents to banks (registry, auditor, firm, bank).
     ///
-    /// Consents that a firm has ended are not listed.
+    /// All three scopes are listed. Consents that a firm has ended are not listed.
     List(List),
     /// Show a consenting firm's yearly emissions and shortfall (bank).
     Show(Show),
@@ -167,7 +167,18 @@ impl Scopes {
             reply = search::client(global)?.set_search_consent(of_scope("search")).await?;
             scopes.push("search");
         }
-        Ok(consent_page(reply).one(Record::default().with_detail("scopes", scopes)))
+        let words: Vec<String> = scopes.iter().map(|scope| scope_name(scope)).collect();
+        let scopes = Record::default().with_words("scopes", scopes, words.join(", "));
+        let consent = compliance::view::consent(&reply.consent.unwrap_or_default());
+        Ok(Page::default().one(consent.and(scopes)).stamp(stamp(reply.stamp)))
+    }
+}
+
+fn scope_name(scope: &str) -> String {
+    match scope {
+        "intensity" => sentence!("emission intensity"),
+        "search" => sentence!("searches of encumbrances"),
+        _ => sentence!("compliance figures"),
     }
 }
 
@@ -210,7 +221,41 @@ impl List {
         // For a caller that is not a bank, the default 0 selects all banks.
         let bank_id = own::bank(self.bank, global).unwrap_or_default();
         let request = self.request(bank_id, global).await?;
-        Ok(list_page(global.reads()?.list_consents(request).await?))
+        let ListConsentsRequest { account_id, after_account_id, page_size, consistency, .. } = request;
+        let text = String::new();
+        let of_searches =
+            ListSearchConsentsRequest { account_id, bank_id, text, after_account_id, page_size, consistency };
+        let reads = global.reads()?;
+        let (compliance, intensity, search) = futures::try_join!(
+            reads.list_consents(request),
+            reads.list_intensity_consents(request),
+            reads.list_search_consents(of_searches),
+        )?;
+        // The page ends where the shortest of the three pages ends.
+        let ends = [compliance.next_after_account_id, intensity.next_after_account_id, search.next_after_account_id];
+        let next = ends.into_iter().filter(|end| *end > 0).min();
+        let searches = search.consents.into_iter().filter(|it| it.in_force).map(|it| Consent {
+            account_id: it.account_id,
+            bank_id: it.bank_id,
+            until_date: it.until_date,
+        });
+        let mut lists = [compliance.consents, intensity.consents, searches.collect()];
+        for list in &mut lists {
+            list.retain(|it| next.is_none_or(|last| it.account_id <= last));
+        }
+        let rows = |first: usize| {
+            let scoped = ["compliance", "intensity", "search"].into_iter().zip(&lists).skip(first);
+            let rows = scoped.flat_map(|(scope, list)| {
+                let row = move |it| compliance::view::consent(it).with_words("scope", scope, scope_name(scope));
+                list.iter().map(row)
+            });
+            rows.collect()
+        };
+        let ended = |page| paged(page, next.unwrap_or_default(), compliance.stamp);
+        // Programs take every item of `consents` for a consent to compliance figures.
+        let page = Page::default().list("consents", &lists[0], compliance::view::consent);
+        let readable = ended(Page::default().many("consents", rows(0)));
+        Ok(ended(page.many("other_consents", rows(1))).shown_as(readable))
     }
 
     pub(crate) async fn request(

@@ -66,10 +66,10 @@ pub(super) fn amendment(pledge: &Pledge, role: Role) -> Option<Item> {
     let next = (party != awaits).then(|| loan_view::next_step(pledge).to_owned());
     let item = item.about(id).due(pledge.amendment_expires_at_ms);
     let yuan = grouped(pledge.terms.as_ref().map_or("", |it| &it.principal_yuan));
-    let (tonnes, stays) = (grouped(pledge.quantity_tco2e), pledge.court_stays);
+    let tonnes = grouped(pledge.quantity_tco2e);
     let now = [
         Some(sentence!("{tonnes} t now secure a debt of {yuan} yuan")),
-        (stays > 0).then(|| "a court has frozen the collateral".to_owned()),
+        loan_view::court_freeze(pledge),
     ];
     let item =
         item.with_details(now.into_iter().flatten()).with_details(loan_view::changes(pending));

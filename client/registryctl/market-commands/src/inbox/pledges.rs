@@ -14,6 +14,7 @@ use super::item::{Findings, Item, List, Step};
 use super::loans;
 use super::reader::{Entries, PAGE_SIZE, Reader, Role, end_of};
 use crate::controls::effect::is_low_claim;
+use crate::pledge::loan_view;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let first_page = &OnceLock::new();
@@ -178,6 +179,7 @@ impl OpenPledge {
                  the {tonnes} t of {instrument} in pledge {id}"
             )
         });
+        let offer = offer.with_details(loan_view::substitution(&self.pledge));
         let expiry = self.item(List::Deadlines, "substitution_expiry", move |firm, bank| {
             sentence!(
                 "the substitute collateral that {firm} offers for pledge {id} is returned at \

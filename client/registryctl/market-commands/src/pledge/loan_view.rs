@@ -43,6 +43,27 @@ pub(crate) fn changes(of: &Amendment) -> Vec<String> {
     changes.into_iter().flatten().collect()
 }
 
+/// Returns the lines that come with substitute collateral, as sentences.
+pub(crate) fn substitute_lines(warning_price: &str, disposal_price: &str) -> Vec<String> {
+    changes(&Amendment {
+        warning_price_yuan: warning_price.to_owned(),
+        disposal_price_yuan: disposal_price.to_owned(),
+        ..Amendment::default()
+    })
+}
+
+/// Compares the lines of offered substitute collateral with the pledge's warning line.
+pub(crate) fn substitution(pledge: &Pledge) -> Vec<String> {
+    let offered = pledge.substitution.as_ref().and_then(|it| it.terms.as_ref());
+    let Some((offered, terms)) = offered.zip(pledge.terms.as_ref()) else { return Vec::new() };
+    let now = sentence!("the warning line is now {} yuan", terms.warning_price_yuan);
+    [vec![now], substitute_lines(&offered.warning_price_yuan, &offered.disposal_price_yuan)].concat()
+}
+
+pub(crate) fn court_freeze(pledge: &Pledge) -> Option<String> {
+    (pledge.court_stays > 0).then(|| "a court has frozen the collateral".to_owned())
+}
+
 /// Warns if a pending early default has a claim that is probably mistyped.
 pub(crate) fn low_claim(pledge: &Pledge) -> Option<String> {
     let (claim, debt) =

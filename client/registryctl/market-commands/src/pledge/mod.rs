@@ -159,8 +159,9 @@ pub enum PledgeCommand {
     MaxSecured(correction::MaxSecured),
     /// Check whether a pledge is active, and show its current value.
     ///
-    /// The registry, auditors, the exchange and banks may check any pledge. A firm may check its
-    /// own pledges. `UNKNOWN_PLEDGE` always means that the pledge does not exist, never that the
+    /// The firm, its lender, the registry and auditors may check a pledge. Another bank needs the
+    /// firm's consent or a code, and the exchange may check a pledge only while it may sell the
+    /// collateral. `UNKNOWN_PLEDGE` always means that the pledge does not exist, never that the
     /// node's data is out of date.
     Verify(reads::Verify),
     /// Show a firm's pledged, frozen and free allowances (bank, firm, registry).

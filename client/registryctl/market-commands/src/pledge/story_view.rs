@@ -28,12 +28,15 @@ pub(crate) fn step(found: &Event, maker: Option<&str>) -> Record {
         .with_detail("log_index", found.log_index)
         .with_detail("content", Value::Object(content))
         .with_text(format!("{time}  {actor}  {}", say(&told)));
-    let amendment = match &found.what {
-        Some(What::AmendmentProposed(of)) => of.amendment.as_ref(),
-        Some(What::PledgeAmended(of)) => of.amendment.as_ref(),
+    let changes = match &found.what {
+        Some(What::AmendmentProposed(of)) => of.amendment.as_ref().map(loan_view::changes),
+        Some(What::PledgeAmended(of)) => of.amendment.as_ref().map(loan_view::changes),
+        Some(What::SubstitutionOffered(of)) => {
+            Some(loan_view::substitute_lines(&of.warning_price_yuan, &of.disposal_price_yuan))
+        }
         _ => None,
     };
-    let record = amendment.into_iter().flat_map(loan_view::changes).fold(record, Record::with_text);
+    let record = changes.into_iter().flatten().fold(record, Record::with_text);
     match maker {
         Some(maker) => record.with_text(say!("proposed by {maker}, approved by {actor}")),
         None => record,

@@ -53,6 +53,13 @@ impl Page {
         self
     }
 
+    /// Adds values after the result's first values, and before its notices and its metadata.
+    pub fn one_more(mut self, record: Record) -> Self {
+        let first = self.sections.iter().position(|it| matches!(it, Section::One(_)));
+        self.sections.insert(first.map_or(0, |place| place + 1), Section::One(record));
+        self
+    }
+
     /// Adds a named list.
     pub fn many(self, name: &'static str, records: Vec<Record>) -> Self {
         self.with_list(Many { name, records, columns: Record::default(), is_told: false })

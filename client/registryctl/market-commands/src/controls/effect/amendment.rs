@@ -43,6 +43,7 @@ impl EffectLookup<'_> {
         let document = vec![sentence!("the pending amendment cites: {}", pending.document)];
         Ok([
             self.security(pledge_id).await?,
+            Vec::from_iter(loan_view::court_freeze(&pledge)),
             document,
             loan_view::changes(pending),
             Vec::from_iter(loan_view::low_claim(&pledge)),

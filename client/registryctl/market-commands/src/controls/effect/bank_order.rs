@@ -10,6 +10,7 @@ use registry_presentation::words::grouped;
 
 use super::order::into_client_error;
 use super::{ClaimStep, EffectLookup, review_claim};
+use crate::pledge::loan_view;
 
 const ENDED: [PledgeStatus; 4] =
     [PledgeStatus::Released, PledgeStatus::Disposed, PledgeStatus::Declined, PledgeStatus::Expired];
@@ -95,11 +96,12 @@ impl EffectLookup<'_> {
     async fn substitution(&self, pledge_id: u64) -> Effects {
         let mut effects = self.security(pledge_id).await?;
         let request = VerifyPledgeRequest { pledge_id, consistency: self.global.consistency() };
-        let pledge = self.reads.verify_pledge(request).await?.pledge;
-        if let Some(offer) = pledge.and_then(|it| it.substitution?.terms) {
-            let (quantity, instrument) = (offer.quantity_tco2e, offer.instrument);
+        let pledge = self.reads.verify_pledge(request).await?.pledge.unwrap_or_default();
+        if let Some(offer) = pledge.substitution.as_ref().and_then(|it| it.terms.as_ref()) {
+            let (quantity, instrument) = (offer.quantity_tco2e, &offer.instrument);
             effects.push(sentence!("{quantity} t of {instrument} replace that collateral"));
         }
+        effects.extend(loan_view::substitution(&pledge));
         Ok(effects)
     }
 }

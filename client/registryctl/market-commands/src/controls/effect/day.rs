@@ -61,7 +61,8 @@ impl EffectLookup<'_> {
         Ok(vec![sentence!(
             "{buyer} returns {quantity} t of {instrument} to {seller}, and is refunded {price} yuan \
              a tonne; any loan for this trade is repaid first"
-        )])
+        ),
+        "if the trade sold collateral, the lender returns its share, and the pledge and its debt are restored".to_owned()])
     }
 
     pub(super) async fn trade_correction(&self, order: &TradeCorrection) -> Effects {

@@ -2,7 +2,7 @@
 
 use registry_client::ClientError;
 use registry_client::amount::parse_fen;
-use registry_client::proto::{VerifyPledgeReply, VerifyPledgeRequest};
+use registry_client::proto::{ListPledgesRequest, Pledge, VerifyPledgeReply, VerifyPledgeRequest};
 use registry_command_context::global::Global;
 use registry_command_context::proposals::display::Effects;
 use registry_presentation::sentence;
@@ -55,11 +55,35 @@ impl EffectLookup<'_> {
     }
 
     pub(super) async fn activation(&self, pledge_id: u64) -> Effects {
-        let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![sentence!(
+        let consistency = self.global.consistency();
+        let reply = self.reads.verify_pledge(VerifyPledgeRequest { pledge_id, consistency }).await?;
+        let twins = self.with_same_contract(&reply.pledge.clone().unwrap_or_default()).await?;
+        let Pledged { tonnes, bank, principal_yuan, .. } = Pledged::of(reply);
+        let effect = sentence!(
             "{tonnes} are pledged to {bank} for a loan of {principal_yuan} yuan, until the bank \
              or a court releases them"
-        )])
+        );
+        let warnings = twins.into_iter().map(|other| {
+            sentence!("warning: pledge {other} has the same parties and the same contract, so check that this is not a repetition")
+        });
+        Ok([effect].into_iter().chain(warnings).collect())
+    }
+
+    /// Returns the other open pledges between the same parties under the same contract. One loan
+    /// can have several pledges, such as one for each vintage, so the ledger accepts them.
+    async fn with_same_contract(&self, pledge: &Pledge) -> Result<Vec<u64>, ClientError> {
+        let request = ListPledgesRequest {
+            pledgor_account: pledge.pledgor_account,
+            pledgee_bank: pledge.pledgee_bank,
+            open_only: true,
+            page_size: 1_000,
+            consistency: self.global.consistency(),
+            ..Default::default()
+        };
+        let contract = |of: &Pledge| of.terms.as_ref().map(|it| it.contract.clone());
+        let open = self.reads.list_pledges(request).await?.pledges.into_iter();
+        let same = open.filter_map(|it| it.pledge).filter(|it| contract(it) == contract(pledge));
+        Ok(same.map(|it| it.pledge_id).filter(|id| *id != pledge.pledge_id).collect())
     }
 
     pub(super) async fn enforcement(&self, pledge_id: u64) -> Effects {
