@@ -6,13 +6,31 @@
 use std::fmt::Write as _;
 
 use calamine::{ExcelDateTime, ExcelDateTimeType};
-use time::macros::offset;
-use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
+use time::format_description::BorrowedFormatItem;
+use time::macros::{format_description, offset};
+use time::parsing::Parsed;
+use time::{Date, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
 
 use crate::characters::typed;
 use crate::fault::Problem;
 
 const BEIJING: UtcOffset = offset!(+8);
+/// The ways to write a date that begins with its year, such as `2021/7/21`, `20210721` and
+/// `2021年7月21日`.
+pub const DATE_FORMAT: &[BorrowedFormatItem<'_>] = format_description!(
+    version = 2,
+    "[year][first \
+     [[first [-][/][.][年]][month padding:none][first [-][/][.][月]][day padding:none][optional [[first [日][号]]]]]\
+     [[month][day]]]"
+);
+const TIME_FORMAT: &[BorrowedFormatItem<'_>] = format_description!(
+    version = 2,
+    "[hour padding:none]:[minute][optional [:[second][optional [.[subsecond]]]]]"
+);
+const ZONE_FORMAT: &[BorrowedFormatItem<'_>] = format_description!(
+    version = 2,
+    "[offset_hour sign:mandatory][optional [:]][optional [[offset_minute]]]"
+);
 /// A spreadsheet's serial day numbers for the years 2000 to 2099.
 const DAY_COUNTS: std::ops::Range<f64> = 36_526.0..73_051.0;
 
@@ -45,8 +63,12 @@ pub(crate) fn date(cell: &str, count: Option<DayCount>, to: &mut String) -> Resu
 /// Normalizes a month to `2021-07`, or to `07` if it has no year. A date stands for its month only if
 /// it is the month's first or last day, because any other date suggests a row for a single day.
 pub(crate) fn month(cell: &str, count: Option<DayCount>, to: &mut String) -> Result<(), Problem> {
-    if let Some((year, month)) = abbreviated_month(cell) {
-        write_to(to, format_args!("20{year}-{month:02}"));
+    // Excel saves a cell in which somebody typed 2025-03 as `Mar-25`.
+    let abbreviated = format_description!("[day]-[month repr:short case_sensitive:false]-[year]");
+    if let Some((name, year)) = cell.trim().split_once('-')
+        && let Ok(first) = Date::parse(&["01-", name, "-20", year].concat(), abbreviated)
+    {
+        write_to(to, format_args!("{}-{:02}", first.year(), u8::from(first.month())));
         return Ok(());
     }
     let mut text = String::new();
@@ -67,16 +89,6 @@ pub(crate) fn month(cell: &str, count: Option<DayCount>, to: &mut String) -> Res
         _ => to.push_str(&text),
     }
     Ok(())
-}
-
-/// Reads the year's last two digits and the month of `Mar-25`, which is how Excel saves a cell in
-/// which somebody typed 2025-03.
-fn abbreviated_month(cell: &str) -> Option<(&str, usize)> {
-    const NAMES: [&str; 12] =
-        ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
-    let (name, year) = cell.trim().split_once('-')?;
-    let index = NAMES.iter().position(|known| known.eq_ignore_ascii_case(name))?;
-    (year.len() == 2 && year.bytes().all(|it| it.is_ascii_digit())).then_some((year, index + 1))
 }
 
 pub(crate) fn moment_of_cell(
@@ -152,71 +164,37 @@ fn counted(text: String, count: Option<DayCount>) -> Result<String, Problem> {
 
 /// Parses the date at the start of the text, and returns it with the remaining text.
 pub(crate) fn day(text: &str) -> Result<Option<(Date, &str)>, Problem> {
-    let Some((year, rest)) = number(text, 4) else { return Ok(None) };
-    let year_digits = text.len() - rest.len();
-    let signs = ['-', '/', '.', '年'];
-    if year_digits < 4 {
-        let is_date = rest.strip_prefix(signs).is_some_and(|rest| number(rest, 2).is_some());
+    let Some((_, rest)) = number(text, 4) else { return Ok(None) };
+    if text.len() - rest.len() < 4 {
+        let rest = rest.strip_prefix(['-', '/', '.', '年']);
+        let is_date = rest.is_some_and(|rest| number(rest, 2).is_some());
         return if is_date { Err(Problem::YearNotFirst) } else { Ok(None) };
     }
-    let parts = match rest.strip_prefix(signs) {
-        Some(rest) => number(rest, 2).and_then(|(month, rest)| {
-            let (day, rest) = number(rest.strip_prefix(['-', '/', '.', '月'])?, 2)?;
-            Some((month, day, rest.strip_prefix('日').unwrap_or(rest)))
-        }),
-        None => two_digits(rest).and_then(|(month, rest)| {
-            let (day, rest) = two_digits(rest)?;
-            Some((month, day, rest))
-        }),
-    };
-    Ok(parts.and_then(|(month, day, rest)| Some((calendar_day(year, month, day)?, rest))))
-}
-
-fn calendar_day(year: u32, month: u32, day: u32) -> Option<Date> {
-    let month = Month::try_from(u8::try_from(month).ok()?).ok()?;
-    Date::from_calendar_date(i32::try_from(year).ok()?, month, u8::try_from(day).ok()?).ok()
+    Ok(leading(text, DATE_FORMAT))
 }
 
 /// Parses the time that follows a date, and converts the timestamp to Beijing time.
 fn moment(day: Date, rest: &str) -> Option<OffsetDateTime> {
     let rest = rest.strip_prefix('T').unwrap_or_else(|| rest.trim_start());
-    let (hour, rest) = number(rest, 2)?;
-    let (minute, rest) = two_digits(rest.strip_prefix(':')?)?;
-    let (second, rest) = match rest.strip_prefix(':') {
-        Some(rest) => two_digits(rest)?,
-        None => (0, rest),
+    let (time, zone): (Time, _) = leading(rest, TIME_FORMAT)?;
+    let zone = match zone.trim() {
+        "" => BEIJING,
+        "Z" | "z" => UtcOffset::UTC,
+        zone => UtcOffset::parse(zone, ZONE_FORMAT).ok()?,
     };
-    let (milli, rest) = match rest.strip_prefix('.') {
-        Some(rest) => milliseconds(rest)?,
-        None => (0, rest),
-    };
-    let [hour, minute, second] = [hour, minute, second].map(|part| part as u8);
-    let time = Time::from_hms_milli(hour, minute, second, milli).ok()?;
-    let moment = PrimitiveDateTime::new(day, time).assume_offset(zone(rest.trim())?);
-    moment.checked_to_offset(BEIJING)
+    let moment = PrimitiveDateTime::new(day, time).assume_offset(zone);
+    // The registry keeps whole milliseconds, and rounding could reorder two trades.
+    moment.checked_to_offset(BEIJING).filter(|it| it.nanosecond().is_multiple_of(1_000_000))
 }
 
-/// Parses fractional seconds into milliseconds. Any digits after the third must be zeros.
-fn milliseconds(text: &str) -> Option<(u16, &str)> {
-    let end = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
-    let (digits, rest) = text.split_at(end);
-    let digits = digits.trim_end_matches('0');
-    let milli = format!("{digits:0<3}").parse().ok().filter(|_| digits.len() <= 3)?;
-    Some((milli, rest))
-}
-
-fn zone(text: &str) -> Option<UtcOffset> {
-    match text {
-        "" => return Some(BEIJING),
-        "Z" | "z" => return Some(UtcOffset::UTC),
-        _ => {}
-    }
-    let sign = if text.starts_with('-') { -1 } else { 1 };
-    let (hours, rest) = two_digits(text.strip_prefix(['+', '-'])?)?;
-    let rest = rest.strip_prefix(':').unwrap_or(rest);
-    let (minutes, rest) = if rest.is_empty() { (0, rest) } else { two_digits(rest)? };
-    let [hours, minutes] = [hours, minutes].map(|part| sign * part as i8);
-    UtcOffset::from_hms(hours, minutes, 0).ok().filter(|_| rest.is_empty())
+/// Parses a value at the start of the text, and returns it with the remaining text.
+fn leading<'t, T: TryFrom<Parsed>>(
+    text: &'t str,
+    format: &[BorrowedFormatItem<'_>],
+) -> Option<(T, &'t str)> {
+    let mut parsed = Parsed::new();
+    let rest = parsed.parse_items(text.as_bytes(), format).ok()?;
+    Some((parsed.try_into().ok()?, str::from_utf8(rest).ok()?))
 }
 
 /// Parses a number of at most `most` digits at the start of the text.
@@ -224,10 +202,6 @@ fn number(text: &str, most: usize) -> Option<(u32, &str)> {
     let end = text.bytes().take(most).take_while(u8::is_ascii_digit).count();
     let (digits, rest) = text.split_at(end);
     Some((digits.parse().ok()?, rest))
-}
-
-fn two_digits(text: &str) -> Option<(u32, &str)> {
-    number(text, 2).filter(|(_, rest)| text.len() - rest.len() == 2)
 }
 
 #[cfg(test)]
