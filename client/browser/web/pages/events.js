@@ -21,14 +21,26 @@ function shown(key, value) {
   if (typeof value === 'boolean') return value ? t('Yes') : t('No');
   if (typeof value === 'number' && /_(at|deadline)_ms$/.test(key)) return moment(value);
   if (typeof value === 'string' && /_(yuan|tco2e|grams)$/.test(key)) return grouped(value);
-  return typeof value === 'object' ? JSON.stringify(value) : String(value);
+  return String(value);
+}
+
+/**
+ * Returns an event's fields, with the stated fields of a nested message, such as an amendment, in that message's place.
+ * @param {Row} content
+ * @returns {[string, any][]}
+ */
+function flattened(content) {
+  return Object.entries(content).flatMap(([key, value]) => {
+    if (value === null || typeof value !== 'object' || Array.isArray(value)) return [[key, value]];
+    return flattened(value).filter(([, inner]) => inner !== 0 && inner !== '0');
+  });
 }
 
 /**
  * Returns an event's fields for display. A party that the caller may not see has the number 0 and is omitted.
  * @param {Row} content
  */
-const said = (content) => Object.entries(content)
+const said = (content) => flattened(content)
   .filter(([key, value]) => value !== '' && value !== null && !(value === 0 && /(_account|_id|_ms|^year|^province)$/.test(key)))
   .map(([key, value]) => /** @type {[string, string]} */ ([named(key), shown(key, value)]));
 
@@ -45,6 +57,7 @@ function worded(kind, content) {
   if (kind === 'allocated') return { ...content, kind: named(content.kind, 'ALLOCATION_KIND_') };
   if (kind === 'account_restricted') return { ...content, scope: named(content.scope, 'RESTRICTION_SCOPE_') };
   if (kind === 'auction_announced') return { auction_number: content.auction_number, ...content.notice, side: named(content.notice.side, 'AUCTION_SIDE_') };
+  if (kind === 'amendment_proposed') return { ...content, awaits: named(content.awaits, 'LOAN_PARTY_') };
   if (kind === 'earlier_totals_set') return earlierTotals(content.totals);
   if (kind === 'offset_instructed') return { ...content, kind: named(content.kind, 'OFFSET_INSTRUCTION_KIND_') };
   if (kind === 'offset_received') {

@@ -11,10 +11,12 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::{ReadClient, BEIJING};
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::verify_pledges_reply::Outcome;
-use registry_client::proto::{AssumedFall, Consistency, ListPledgesReply, ListPledgesRequest, PledgeStatus, Stamp};
+use registry_client::proto::{
+    AssumedFall, Consistency, ListPledgesReply, ListPledgesRequest, PledgeStatus, Stamp,
+};
+use registry_client::{BEIJING, ReadClient};
 use registry_command_context::global::Global;
 use registry_command_context::{files, own};
 use registry_presentation::language;
@@ -43,17 +45,20 @@ pub struct Portfolio {
     bank: Option<u32>,
     /// Assumed fall of all prices in per cent, from 0 to 100, with at most two decimals.
     #[arg(long, value_name = "PERCENT", default_value = "10", value_parser = percentage)]
-    fall: u32,
+    fall: Percentage,
     /// Workbook to write instead of showing the entries. Its name must end in .xlsx. A workbook is
     /// always confirmed by a quorum, even with --stale-ok.
     #[arg(long, value_name = "FILE", value_parser = files::workbook_name)]
     out: Option<PathBuf>,
 }
 
-/// Parses a percentage into basis points.
-fn percentage(text: &str) -> Result<u32, &'static str> {
+/// A share in basis points. A form would ask for a whole number if the flag had a plain integer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Percentage(u32);
+
+fn percentage(text: &str) -> Result<Percentage, &'static str> {
     match parse_fen(text.strip_suffix(['%', '％']).unwrap_or(text)).map(u32::try_from) {
-        Ok(Ok(bp @ ..=10_000)) => Ok(bp),
+        Ok(Ok(bp @ ..=10_000)) => Ok(Percentage(bp)),
         _ => Err("the price fall must be a percentage from 0 to 100, such as 12.5"),
     }
 }
@@ -89,7 +94,7 @@ impl Portfolio {
     async fn read(&self, global: &Global) -> Result<Report> {
         let (bank, reads) = (own::bank(self.bank, global)?, global.reads()?);
         let mut report =
-            Report { bank, fall_percent: format_fen(self.fall.into()), ..Report::default() };
+            Report { bank, fall_percent: format_fen(self.fall.0.into()), ..Report::default() };
         let mut after_pledge_id = 0;
         loop {
             let request = ListPledgesRequest {
@@ -99,7 +104,7 @@ impl Portfolio {
                 after_pledge_id,
                 page_size: 1_000,
                 consistency: global.consistency(),
-                fall: Some(AssumedFall { fall_bp: self.fall }),
+                fall: Some(AssumedFall { fall_bp: self.fall.0 }),
             };
             let reply = reads.list_pledges(request).await?;
             after_pledge_id = reply.next_after_pledge_id;

@@ -71,7 +71,7 @@ fn old_and_missing_prices_cause_warnings() {
 
 #[test]
 fn a_fall_is_a_percentage_with_two_decimals() {
-    assert_eq!(percentage("12.5%"), Ok(1_250));
+    assert_eq!(percentage("12.5%"), Ok(Percentage(1_250)));
     for fall in ["", "-1", "100.01", "1.234", "ten"] {
         assert!(percentage(fall).is_err(), "{fall}");
     }
