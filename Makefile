@@ -64,7 +64,7 @@ planted-controls: setup-quick #- Disables each financial control, and shows the 
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --features planted --test ledger -- disabled_fixes --nocapture
 
 planted-model: #- Gives the naive model one wrong rule at a time, and checks that the comparison with the ledger notices it
-	@$(MAKE) --no-print-directory test-release ARGS="--test model a_model_with_one_wrong_rule"
+	@$(MAKE) --no-print-directory test-release ARGS="--ignore-default-filter --test model a_model_with_one_wrong_rule"
 
 test-rules: setup-quick ## Runs only the ledger's tests, for a quick result while a rule is being changed (ARGS=surrender)
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
