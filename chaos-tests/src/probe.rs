@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use anyhow::ensure;
-use registry_cluster::probe::{Probe, ProbeAccount, ProbeLog, impatient};
 use registry_client::{Identity, RegistryClient};
+use registry_cluster::probe::{Probe, ProbeAccount, ProbeLog, impatient};
 
 use crate::cluster::Cluster;
 use crate::market::bank_of;

@@ -5,10 +5,10 @@ use std::io::Write as _;
 use std::path::Path;
 
 use registry_client::hex;
-use registry_pki::new_signing_key;
 use registry_client::proof::{Policy, ProofClient, draft_policy};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ListPoliciesRequest, PolicyChange, SigningKeyRegistration};
+use registry_pki::new_signing_key;
 use sha2::{Digest as _, Sha256};
 
 use crate::cluster::Cluster;

@@ -7,10 +7,17 @@ use std::path::Path;
 use anyhow::{Context as _, bail, ensure};
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{DailyPrice, GetDailyPriceRequest, Trade};
-use registry_market_files::sample::{AuctionFigures, DayFigures, DayTrade, HeldPlan, Population, PublishedDay, TopUp, fund_day, read_published_days};
-use registry_market_files::load::{AccountNumbers, LoadOptions, LoadProgress, LoadReport, load_population, wire_day_trades};
-use registry_client::workflow::{DayPlan, SettleProgress, SettleReport, TopUps, settle_day, WorkflowError, settle_day_with_banks};
+use registry_client::workflow::{
+    DayPlan, SettleProgress, SettleReport, TopUps, WorkflowError, settle_day, settle_day_with_banks,
+};
 use registry_client::{ExchangeClient, ReadClient, RegistryClient, TwoOfficers};
+use registry_market_files::load::{
+    AccountNumbers, LoadOptions, LoadProgress, LoadReport, load_population, wire_day_trades,
+};
+use registry_market_files::sample::{
+    AuctionFigures, DayFigures, DayTrade, HeldPlan, Population, PublishedDay, TopUp, fund_day,
+    read_published_days,
+};
 
 /// The published days, below the repository.
 pub const FIGURES: &str = "deploy/sample-days/figures.csv";

@@ -4,12 +4,17 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, ensure};
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
-use registry_client::proto::{AccountKind, AllocationKind, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest, AssignProvinceRequest, GetObligationRequest, Issuance, Obligation, OpenAccountRequest, ParameterChange, ParameterName, RecordEmissionsRequest, RegisterInstrumentRequest, Surrender, SurrenderState, FirmOrder, approve_reply, firm_order};
+use registry_client::proto::{
+    AccountKind, AllocationKind, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest,
+    AssignProvinceRequest, FirmOrder, GetObligationRequest, Issuance, Obligation,
+    OpenAccountRequest, ParameterChange, ParameterName, RecordEmissionsRequest,
+    RegisterInstrumentRequest, Surrender, SurrenderState, approve_reply, firm_order,
+};
 use registry_client::{ProvinceClient, RegistryClient, TwoOfficers};
+use registry_pki as pki;
+use registry_pki::Role;
 
 use crate::cluster::Cluster;
 

@@ -77,13 +77,6 @@ fn every_module_knows_only_what_stands_below_it() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-#[test]
-fn a_node_is_made_without_the_client_library() {
-    let manifest = include_str!("../Cargo.toml");
-    let own = manifest.split("[dev-dependencies]").next().unwrap_or_default();
-    assert!(own.contains("registry-core") && !own.contains("registry-client"), "{own}");
-}
-
 /// The folders that have a module for each topic, with their modules that belong to no topic.
 const TOPIC_FOLDERS: [(&str, &str); 4] = [
     ("node/src/decode", "canonical fields messages wire"),

@@ -11,7 +11,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use registry_pki as pki;
 use registry_pki::Role;
 use registry_proto::ccer::reduction_registry_server::{ReductionRegistry, ReductionRegistryServer};
-use registry_proto::ccer::{AcknowledgeReply, AcknowledgeRequest, InstructReply, InstructRequest, ListFrozenReply, ListFrozenRequest};
+use registry_proto::ccer::{
+    AcknowledgeReply, AcknowledgeRequest, InstructReply, InstructRequest, ListFrozenReply,
+    ListFrozenRequest,
+};
 use tokio::task::JoinHandle;
 use tonic::transport::server::TcpIncoming;
 use tonic::transport::{Certificate, Identity, Server, ServerTlsConfig};

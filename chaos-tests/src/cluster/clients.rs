@@ -2,7 +2,10 @@
 
 use std::fs;
 
-use registry_client::{BankClient, Connector, ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME, TwoOfficers};
+use registry_client::{
+    BankClient, Connector, ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME,
+    TwoOfficers,
+};
 use registry_market_files::sample::SETTLEMENT_BANKS;
 use tonic::transport::{self, Certificate, Channel, ClientTlsConfig};
 

@@ -7,8 +7,8 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail};
-use registry_pki as pki;
 use registry_client::proto::{BootstrapReply, GetStatusReply};
+use registry_pki as pki;
 
 use super::config::NodeConfig;
 use super::plan::{ClusterPlan, PlannedNode};

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use registry_client::ReadClient;
 use registry_audit::{AuditError, NodeReport, audit_node};
+use registry_client::ReadClient;
 use registry_client::proto::{Consistency, GetStatusReply};
 
 use super::process::{Managed, find_binary, tail};

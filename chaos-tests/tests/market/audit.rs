@@ -4,12 +4,14 @@
 use std::io::Cursor;
 use std::time::Duration;
 
+use registry_audit::{
+    AuditError, AuditState, Checkpoint, NodeReport, audit_file, audit_node, audit_node_from, export,
+};
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, open_day};
 use registry_chaos_tests::scratch;
 use registry_client::RegistryClient;
-use registry_audit::{AuditError, AuditState, Checkpoint, NodeReport, audit_file, audit_node, audit_node_from, export};
 use registry_client::proto::Consistency;
 
 const DATE: &str = "2021-12-16";

@@ -5,13 +5,13 @@ use std::future::Future;
 use std::time::Duration;
 
 use futures::{StreamExt as _, TryStreamExt as _};
+use registry_audit::audit_node;
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{INSTRUMENT, credit_code};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
-use registry_audit::audit_node;
 use registry_client::proto::{Consistency, DeclineSurrenderRequest, ListComplianceRequest};
 
 use super::scene::{HUBEI, RTT, SHANGHAI, Scene};

@@ -9,8 +9,8 @@ use registry_chaos_tests::cluster::{find_binary, repository_root};
 use registry_chaos_tests::sample_day::{FIGURES, must_show};
 use registry_chaos_tests::scratch::{self, LeftRunning};
 use registry_client::proto::{Candle, ListCandlesRequest};
-use registry_market_files::sample::read_published_days;
 use registry_client::{Cluster, Identity, ReadClient};
+use registry_market_files::sample::read_published_days;
 use tokio::process::Command;
 
 /// Out of order; two instruments on the busiest day, a day without a trade, and a close of 51

@@ -2,14 +2,17 @@
 
 use std::time::Duration;
 
+use registry_audit::audit_node;
 use registry_chaos_tests::cluster::{Layout, find_binary};
 use registry_chaos_tests::file_year::firms::{self, Firm};
 use registry_chaos_tests::file_year::{Desk, VINTAGE, YEAR, submit_line, tonnes};
 use registry_chaos_tests::market::{credit_code, open_day};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_audit::audit_node;
-use registry_client::proto::{ApproveRequest, BeginFileRequest, ComplianceStep, Consistency, FileHeader, FileState, FirmRow, SettleTradeRequest, UploadFilePartRequest};
+use registry_client::proto::{
+    ApproveRequest, BeginFileRequest, ComplianceStep, Consistency, FileHeader, FileState, FirmRow,
+    SettleTradeRequest, UploadFilePartRequest,
+};
 use registry_client::unhex;
 use serde_json::{Value, json};
 

@@ -3,11 +3,14 @@
 
 use std::time::Duration;
 
+use registry_audit::audit_node;
 use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::persons::{self, PLATFORM, burn, grant, owner};
-use registry_audit::audit_node;
 use registry_client::proto::event_filter::About;
-use registry_client::proto::{Consistency, EventFilter, GetInclusiveAccountRequest, ListEventsRequest, ListInclusiveAccountsRequest};
+use registry_client::proto::{
+    Consistency, EventFilter, GetInclusiveAccountRequest, ListEventsRequest,
+    ListInclusiveAccountsRequest,
+};
 use registry_client::{ClientError, PlatformClient, ReadClient, credit_request};
 
 use super::reason;

@@ -13,10 +13,14 @@ use registry_chaos_tests::market::{credit_code, mix};
 use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::bridge::{Bridge, Notice, OtherRegistry};
+use registry_client::proto::{
+    AnswerInstructionRequest, DeclineSurrenderRequest, ListComplianceRequest,
+    ListOffsetInstructionsRequest, ListOffsetsRequest, Offset, OffsetInstruction, OffsetItem,
+    OffsetRefusal, ReceiveOffsetRequest, ReleaseOffsetRequest, SurrenderState,
+};
+use registry_client::{BridgeClient, ClientError, FirmClient, Identity, SERVER_NAME};
 use registry_pki as pki;
 use registry_pki::Role;
-use registry_client::proto::{AnswerInstructionRequest, DeclineSurrenderRequest, ListComplianceRequest, ListOffsetInstructionsRequest, ListOffsetsRequest, Offset, OffsetInstruction, OffsetItem, OffsetRefusal, ReceiveOffsetRequest, ReleaseOffsetRequest, SurrenderState};
-use registry_client::{BridgeClient, ClientError, FirmClient, Identity, SERVER_NAME};
 use tokio::process::{Child, Command};
 
 use super::reason;

@@ -6,10 +6,10 @@ use std::time::Duration;
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::market::{Market, open_day, payment};
 use registry_chaos_tests::scratch;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::GetJournalRequest;
 use registry_client::{PreTradeBook, ReadClient};
+use registry_pki as pki;
+use registry_pki::Role;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 

@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use registry_chaos_tests::books::Books;
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command, repository_root};
-use registry_chaos_tests::{market, scratch};
 use registry_chaos_tests::sample_day::{SampleDay, must_show, published_days};
+use registry_chaos_tests::{market, scratch};
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::officer_order::Order;
-use registry_client::proto::{Consistency, DayState, ListAuctionsRequest, ListBanksRequest, TradeStatus};
+use registry_client::proto::{
+    Consistency, DayState, ListAuctionsRequest, ListBanksRequest, TradeStatus,
+};
 use registry_market_files::sample::read_published_days;
 
 use super::words;

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use registry_audit::audit_node;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout};
 use registry_chaos_tests::market::Market;
 pub(super) use registry_chaos_tests::opening_market::HUBEI;
 use registry_chaos_tests::pledging::{self, Close};
 use registry_chaos_tests::year::YearEnd;
 use registry_chaos_tests::{opening_market, scratch};
-use registry_audit::audit_node;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::{Consistency, GetAccountRequest};
 use registry_client::{BankClient, FirmClient, ReadClient};
+use registry_pki as pki;
+use registry_pki::Role;
 use serde_json::Value;
 
 use super::{refused, words};

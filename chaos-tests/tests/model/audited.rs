@@ -6,10 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message as _;
+use registry_audit::{Auditor, EventKind as What, Instrument, TradeLine, TradeRange, TradeWay};
 use registry_chaos_tests::model::{Model, Workload};
-use registry_audit::{Auditor, Instrument, TradeLine, TradeRange, TradeWay, EventKind as What};
 use registry_client::proto;
-use registry_ledger::{AccountId, Approval, Authority, CarryOverCommand, CertificateSubject, ClusterCommand, Command, ControlsCommand, Date, Entry, FileCommand, HolderCommand, InclusiveCommand, Ledger, LedgerTime, PledgeCommand, PledgeId, ProofCommand, ProvinceCode, RULES_KNOWN, Receipt, Recovery, Restricted, TradeKind, TradeRecord};
+use registry_ledger::{
+    AccountId, Approval, Authority, CarryOverCommand, CertificateSubject, ClusterCommand, Command,
+    ControlsCommand, Date, Entry, FileCommand, HolderCommand, InclusiveCommand, Ledger, LedgerTime,
+    PledgeCommand, PledgeId, ProofCommand, ProvinceCode, RULES_KNOWN, Receipt, Recovery,
+    Restricted, TradeKind, TradeRecord,
+};
 use sha2::{Digest as _, Sha256};
 
 use crate::markets::number_from;

@@ -4,10 +4,15 @@
 
 use std::collections::BTreeMap;
 
-use registry_chaos_tests::model::Rng;
 use registry_audit::{Auditor, EventKind as What};
+use registry_chaos_tests::model::Rng;
 use registry_client::proof::{KeyKind, NamedKey, PublicKey};
-use registry_ledger::{AccountId, Activity, Approval, CertificateSubject, ClusterCommand, Command, ComplianceStep, ComplianceYear, EmissionsCommand, Entry, Factor, Figure, FileCommand, FileHeader, FirmRow, Genesis, Installation, InstallationClass, IntensityPeriod, Ledger, LedgerTime, Measure, Member, MonthFigures, ProofCommand, ProvinceCode, Quantity, RULES_KNOWN, Receipt};
+use registry_ledger::{
+    AccountId, Activity, Approval, CertificateSubject, ClusterCommand, Command, ComplianceStep,
+    ComplianceYear, EmissionsCommand, Entry, Factor, Figure, FileCommand, FileHeader, FirmRow,
+    Genesis, Installation, InstallationClass, IntensityPeriod, Ledger, LedgerTime, Measure, Member,
+    MonthFigures, ProofCommand, ProvinceCode, Quantity, RULES_KNOWN, Receipt,
+};
 use sha2::{Digest as _, Sha256};
 
 use crate::audited::{FIRST_ID, failover_with_override, file_approval_bytes};

@@ -4,17 +4,17 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
-use registry_chaos_tests::{beijing, scratch};
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, find_binary};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, bank_of};
 use registry_chaos_tests::wait::eventually;
-use registry_pki as pki;
-use registry_pki::Role;
+use registry_chaos_tests::{beijing, scratch};
 use registry_client::proto::cash_service_client::CashServiceClient;
 use registry_client::proto::settle_trades_reply::Outcome;
 use registry_client::proto::settlement_service_client::SettlementServiceClient;
 use registry_client::proto::{RequestWithdrawalRequest, SettleTradeRequest, Trade};
+use registry_pki as pki;
+use registry_pki::Role;
 use tonic::{Code, Status};
 
 use super::DEADLINE;

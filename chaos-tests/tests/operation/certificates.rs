@@ -6,10 +6,10 @@ use std::time::Duration;
 use registry_chaos_tests::cluster::{Cluster, Layout, signal};
 use registry_chaos_tests::market::new_firm;
 use registry_chaos_tests::wait::eventually;
-use registry_pki as pki;
-use registry_pki::{Renewal, Role};
 use registry_client::proto::ServedCertificate;
 use registry_client::{ClientError, Identity};
+use registry_pki as pki;
+use registry_pki::{Renewal, Role};
 
 use super::{DEADLINE, all_are_well, nobody_noticed, probes, start, stop};
 

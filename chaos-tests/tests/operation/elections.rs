@@ -15,8 +15,8 @@ use registry_chaos_tests::probe::ProbeSettings;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::ReadClient;
-use registry_cluster::probe::Probe;
 use registry_client::proto::GetOverviewRequest;
+use registry_cluster::probe::Probe;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 

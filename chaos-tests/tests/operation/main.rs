@@ -42,8 +42,8 @@ use registry_chaos_tests::market::{Market, enter_calendar};
 use registry_chaos_tests::probe::ProbeSettings;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_cluster::probe::{Probe, ProbeLog, Stalls};
 use registry_client::proto::{GetStatusReply, Topology};
+use registry_cluster::probe::{Probe, ProbeLog, Stalls};
 
 const DEADLINE: Duration = Duration::from_secs(60);
 const RTT: Duration = Duration::from_millis(12);

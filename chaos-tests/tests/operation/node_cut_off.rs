@@ -12,12 +12,14 @@ use registry_chaos_tests::market::{Market, let_act_alone};
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::event::What;
 use registry_client::proto::pledge_service_client::PledgeServiceClient;
-use registry_client::proto::{Consistency, VerifyPledgeRequest, WatchEventsReply, WatchPledgesRequest};
+use registry_client::proto::{
+    Consistency, VerifyPledgeRequest, WatchEventsReply, WatchPledgesRequest,
+};
 use registry_client::{BankClient, ClientError, FirmClient, Identity, ReadClient, WatchReport};
+use registry_pki as pki;
+use registry_pki::Role;
 use tokio::sync::oneshot;
 use tonic::{Code, Streaming};
 use tonic_types::StatusExt as _;

@@ -4,13 +4,15 @@ use std::fs;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
-use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, registryctl_command, repository_root, signal};
+use registry_chaos_tests::cluster::{
+    Cluster, Layout, RaftSection, registryctl_command, repository_root, signal,
+};
 use registry_chaos_tests::market::{Market, enter_calendar};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::Identity;
-use registry_cluster::probe::{Probe, ProbeAccount};
 use registry_client::proto::ServedCertificate;
+use registry_cluster::probe::{Probe, ProbeAccount};
 use serde_json::Value;
 use tokio::process::Command;
 

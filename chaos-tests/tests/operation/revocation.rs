@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::wait::eventually;
+use registry_client::{Identity, OperatorClient};
 use registry_pki as pki;
 use registry_pki::{AuthorityOf, Renewal, Role};
-use registry_client::{Identity, OperatorClient};
 
 use super::{DEADLINE, all_are_well, start_steady};
 

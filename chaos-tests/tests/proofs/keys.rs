@@ -8,7 +8,9 @@ use anyhow::Context as _;
 use registry_chaos_tests::wait::eventually;
 use registry_pki as pki;
 use registry_proto::peer::raft_service_client::RaftServiceClient;
-use registry_proto::peer::{AppendRequest, CosignRequest, LeaderId, ReadIndexRequest, Vote, VoteRequest};
+use registry_proto::peer::{
+    AppendRequest, CosignRequest, LeaderId, ReadIndexRequest, Vote, VoteRequest,
+};
 use registry_proto::registry::WatchEventsRequest;
 use registry_proto::registry::event_service_client::EventServiceClient;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Identity};

@@ -20,9 +20,9 @@ use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, 
 use registry_chaos_tests::proving::accept_policy;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
+use registry_client::{BankClient, FirmClient};
 use registry_pki as pki;
 use registry_pki::Role;
-use registry_client::{BankClient, FirmClient};
 use serde_json::Value;
 
 const RTT: Duration = Duration::from_millis(2);

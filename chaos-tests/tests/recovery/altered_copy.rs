@@ -7,9 +7,9 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use prost::encoding::encode_varint;
+use registry_audit::AuditError;
 use registry_chaos_tests::cluster::{Cluster, ServedCopy};
 use registry_chaos_tests::scratch;
-use registry_audit::AuditError;
 use registry_client::proto::{Consistency, GetAccountRequest};
 use rocksdb::{DB, IteratorMode, MergeOperands, Options};
 

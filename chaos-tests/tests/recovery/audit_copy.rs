@@ -7,16 +7,16 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use registry_audit::audit_node;
 use registry_chaos_tests::cluster::{Cluster, Layout, ServedCopy};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, let_act_alone, new_firm, open_day};
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
 use registry_chaos_tests::scratch;
-use registry_audit::audit_node;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::{Consistency, GetJournalRequest};
 use registry_client::{BankClient, ClientError, FirmClient, OperatorClient, RegistryClient};
+use registry_pki as pki;
+use registry_pki::Role;
 
 use super::DEADLINE;
 use super::altered_copy::altered_records_are_named;

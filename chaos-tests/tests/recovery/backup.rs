@@ -14,10 +14,12 @@ use registry_chaos_tests::market::{Market, open_day};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::backup::archive::ArchiveWriter;
-use registry_client::backup::{BackupClient, CreateOptions, FollowOptions, create, follow, read_manifest};
-use registry_client::{hex, ExchangeClient, SubmitOptions};
-use registry_pki as pki;
+use registry_client::backup::{
+    BackupClient, CreateOptions, FollowOptions, create, follow, read_manifest,
+};
 use registry_client::proto::{BackupManifest, GetStatusReply};
+use registry_client::{ExchangeClient, SubmitOptions, hex};
+use registry_pki as pki;
 use serde_json::Value;
 use tokio::sync::{oneshot, watch};
 

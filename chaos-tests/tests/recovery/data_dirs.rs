@@ -5,11 +5,11 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
-use registry_cluster::recovery::survey;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, find_binary};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::scratch;
 use registry_client::backup::read_manifest;
+use registry_cluster::recovery::survey;
 
 use super::{DEADLINE, RTT, await_superseded, lose, recover, recovery_report, start};
 

@@ -1,10 +1,10 @@
 //! A recovery that stops halfway goes on where it stopped, with the same plan.
 
-use registry_cluster::recovery::survey;
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::wait::eventually;
 use registry_client::OperatorClient;
 use registry_client::proto::RecoveryPlan;
+use registry_cluster::recovery::survey;
 
 use super::uncertain::led_by;
 use super::{DEADLINE, await_superseded, lose, probe, recover, recovery_report, start};

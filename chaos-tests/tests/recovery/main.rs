@@ -30,8 +30,8 @@ use registry_chaos_tests::probe::ProbeSettings;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::RegistryClient;
-use registry_cluster::probe::Probe;
 use registry_client::proto::{Consistency, GetAccountRequest, GetStatusReply};
+use registry_cluster::probe::Probe;
 use serde_json::Value;
 
 const DEADLINE: Duration = Duration::from_secs(60);

@@ -6,13 +6,16 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
+use registry_audit::{Checkpoint, audit_node};
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout};
 use registry_chaos_tests::proving::set_policy;
 use registry_chaos_tests::scratch;
 use registry_client::backup::{verify_folder, verify_join};
-use registry_audit::{Checkpoint, audit_node};
 use registry_client::proof::{Certificate, ProofClient};
-use registry_client::proto::{CertifyPledgeRequest, Consistency, GetCheckpointRequest, GetProofRequest, GetTileRequest, VerifyPledgeRequest};
+use registry_client::proto::{
+    CertifyPledgeRequest, Consistency, GetCheckpointRequest, GetProofRequest, GetTileRequest,
+    VerifyPledgeRequest,
+};
 use registry_client::signed::PeerAuthority;
 use serde::Deserialize;
 

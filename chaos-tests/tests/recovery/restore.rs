@@ -16,7 +16,9 @@ use registry_chaos_tests::proving::set_policy;
 use registry_chaos_tests::scratch;
 use registry_client::backup::{BackupClient, FollowOptions, follow};
 use registry_client::proof::ProofClient;
-use registry_client::proto::{BackupManifest, Consistency, DepositReply, GetCheckpointRequest, SignedDocument};
+use registry_client::proto::{
+    BackupManifest, Consistency, DepositReply, GetCheckpointRequest, SignedDocument,
+};
 use registry_client::{ClientError, Identity, ReadClient, RegistryClient, hex};
 use registry_pki as pki;
 use serde_json::Value;

@@ -1,12 +1,14 @@
 //! Tests that need the whole command tree, or commands from several libraries.
 
-use registry_pki as pki;
-use registry_pki::Layout;
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::context::whoami::whose;
 use registry_command_context::exit;
 use registry_command_context::global::Global;
-use registry_command_context::own::{account, account_filter, bank, bank_filter, platform_filter, province, province_filter};
+use registry_command_context::own::{
+    account, account_filter, bank, bank_filter, platform_filter, province, province_filter,
+};
+use registry_pki as pki;
+use registry_pki::Layout;
 use registry_presentation::language;
 use registry_presentation::output::{self, Page};
 

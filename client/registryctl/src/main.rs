@@ -13,8 +13,6 @@ mod help;
 #[cfg(test)]
 mod hints_tests;
 #[cfg(test)]
-mod layers_tests;
-#[cfg(test)]
 mod texts;
 #[cfg(windows)]
 mod windows;

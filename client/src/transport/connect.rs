@@ -21,7 +21,6 @@ use crate::transport::request_ids::RequestIdSource;
 use crate::transport::shared_stream::SharedStreams;
 use registry_core::dial::{Dialler, NodeConnector};
 
-
 /// Maximum number of known nodes. Further addresses in responses are ignored.
 const MAX_NODES: usize = 64;
 const STREAM_WINDOW_BYTES: u32 = 1 << 20;
@@ -368,7 +367,9 @@ impl Connector {
         &self.shared.verifications
     }
 
-    pub(crate) fn call_timeout(&self) -> Duration {
+    /// Returns the time limit of a call with all its attempts.
+    #[must_use]
+    pub fn call_timeout(&self) -> Duration {
         self.call_timeout
     }
 

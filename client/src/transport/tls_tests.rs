@@ -3,10 +3,10 @@
 use std::path::Path;
 use std::time::Duration;
 
-use registry_proto::registry::{OpenAccountReply, OpenAccountRequest};
-use tonic::transport::{Certificate, Identity as TonicIdentity, ServerTlsConfig};
 use registry_pki as pki;
 use registry_pki::{Layout, Renewal, Role};
+use registry_proto::registry::{OpenAccountReply, OpenAccountRequest};
+use tonic::transport::{Certificate, Identity as TonicIdentity, ServerTlsConfig};
 
 use crate::transport::fake_node::{FakeNode, Script};
 use crate::{ClientError, Cluster, Identity, RegistryClient};

@@ -9,7 +9,7 @@ use super::WorkflowError;
 use super::plan::DayPlan;
 use crate::amount::{format_fen, parse_fen};
 use crate::formats::{ClearingHasher, TradeTotals, TradesHasher};
-use crate::{hex, BEIJING};
+use crate::{BEIJING, hex};
 
 /// The day's totals and hashes according to the exchange's own books.
 pub(super) struct PlanBooks<'p> {

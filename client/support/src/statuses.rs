@@ -1,7 +1,7 @@
 //! Errors from asking every node for its status.
 
-use registry_cluster::health::most_specific_error;
 use registry_client::{ClientError, NodeStatus};
+use registry_cluster::health::most_specific_error;
 
 /// Returns an error if no node responded. It has the kind of the most specific error and, for
 /// connection errors, lists the cause at every endpoint.

@@ -2,7 +2,9 @@
 //! was read.
 
 use registry_pki::{new_tls_key, request_without_names};
-use registry_support::application::{Application, ApplicationFile, Document, FORMAT, Limits, NewAccount, Person};
+use registry_support::application::{
+    Application, ApplicationFile, Document, FORMAT, Limits, NewAccount, Person,
+};
 use sha2::{Digest as _, Sha256};
 
 pub(super) fn run(bytes: &[u8]) {

@@ -3,9 +3,9 @@
 //! The parser itself is a library and not instrumented: the search sees only what is
 //! made of its findings.
 
+use registry_node::fuzz;
 use registry_pki as pki;
 use registry_pki::{Layout, Role};
-use registry_node::fuzz;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 

@@ -3,7 +3,10 @@
 
 use std::fmt::Debug;
 
-use registry_market_files::sample::{Population, SampleFileError, contradictions, read_figures, read_trades, write_day_trades, write_figures};
+use registry_market_files::sample::{
+    Population, SampleFileError, contradictions, read_figures, read_trades, write_day_trades,
+    write_figures,
+};
 
 pub(super) fn run(bytes: &[u8]) {
     match bytes.split_first() {

@@ -80,7 +80,8 @@ pub(super) fn seeds() -> Vec<Vec<u8>> {
     let mut seeds: Vec<Vec<u8>> =
         (0..).zip(PARTS).map(|(number, part)| [vec![number], content(part)].concat()).collect();
     assert!(seeds.iter().all(|seed| read(&file_of(seed)).is_ok_and(|rows| rows.len() == 2)));
-    let xls = include_bytes!("../../../../client/office/bank-statements/src/testdata/statement.xls");
+    let xls =
+        include_bytes!("../../../../client/office/bank-statements/src/testdata/statement.xls");
     seeds.push([&[WHOLE_FILE], &xls[..]].concat());
     seeds
 }

@@ -7,9 +7,9 @@ use anyhow::{Context as _, ensure};
 use registry_chaos_tests::link::Command;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
+use registry_client::new_request_id;
 use registry_client::proto::{AdmitNodeRequest, SeatNodeRequest};
 use registry_cluster::is_fenced;
-use registry_client::new_request_id;
 
 use super::bed::{Bed, DEADLINE};
 

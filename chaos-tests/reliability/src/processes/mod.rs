@@ -33,7 +33,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use registry_chaos_tests::beijing;
-use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, NodeConfig, TimeSource, repository_root};
+use registry_chaos_tests::cluster::{
+    Cluster, ClusterPlan, Layout, NodeConfig, TimeSource, repository_root,
+};
 use registry_chaos_tests::link::{LinkEmulator, routes_between};
 use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::pledging::recent_trading_days;

@@ -5,11 +5,13 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use registry_chaos_tests::cluster::{Layout, Member, NodeConfig, deployed_configs, repository_root};
+use registry_chaos_tests::cluster::{
+    Layout, Member, NodeConfig, deployed_configs, repository_root,
+};
 use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::scratch;
-use registry_pki as pki;
 use registry_node::Config;
+use registry_pki as pki;
 
 use crate::workload::{self, Learner, Seat};
 

@@ -11,13 +11,13 @@ use std::rc::Rc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, ensure};
-use registry_cluster::recovery::survey;
-use registry_cluster::health::observe;
 use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::model::Rng;
-use registry_cluster::preflight::Planned;
 use registry_client::proto::PreferCityRequest;
 use registry_client::{Cluster, Identity, OperatorClient};
+use registry_cluster::health::observe;
+use registry_cluster::preflight::Planned;
+use registry_cluster::recovery::survey;
 use registry_node::DiskFault;
 use tokio::time::sleep;
 

@@ -7,7 +7,9 @@ use futures::future::try_join_all;
 use registry_chaos_tests::market::{BANKS, Market};
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{AssignProvinceRequest, GetStatusReply, RecordEmissionsRequest};
-use registry_client::{ExchangeClient, OperatorClient, ProvinceClient, RegistryClient, TwoOfficers};
+use registry_client::{
+    ExchangeClient, OperatorClient, ProvinceClient, RegistryClient, TwoOfficers,
+};
 use registry_cluster::is_fenced;
 use tokio::time::sleep;
 

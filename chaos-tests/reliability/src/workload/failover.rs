@@ -1,10 +1,10 @@
 //! The operators' steps of a failover, for the simulation and for real nodes.
 
 use anyhow::{Context as _, ensure};
-use registry_cluster::recovery::survey;
 use registry_client::proto::RecoveryOverride;
 use registry_client::proto::controlled_command::Command;
-use registry_client::{SealedOverride, Connector, OperatorClient, RegistryClient, TwoOfficers};
+use registry_client::{Connector, OperatorClient, RegistryClient, SealedOverride, TwoOfficers};
+use registry_cluster::recovery::survey;
 use sha2::{Digest as _, Sha256};
 
 /// Two operators, who can reach the same nodes.

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use registry_client::OperatorClient;
-use registry_cluster::health::Health;
 use registry_client::proto::{AdmitNodeRequest, SeatNodeRequest, Topology};
+use registry_cluster::health::Health;
 use tokio::time::sleep;
 
 use super::{Desk, INTERVAL, Seat};

@@ -5,9 +5,9 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use anyhow::ensure;
+use registry_client::SealedOverride;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{CityReturn, GetStatusReply};
-use registry_client::SealedOverride;
 use tokio::time::sleep;
 
 use super::credits::Cashiers;

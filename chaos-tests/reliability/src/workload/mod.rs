@@ -34,11 +34,11 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::pledging::DAY_MS;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::{PledgeStep, Stamp};
 use registry_client::{BankClient, ClientError, Cluster, Dialler, Identity};
 use registry_ledger::{LedgerTime, calendar};
+use registry_pki as pki;
+use registry_pki::Role;
 use tokio::time::sleep;
 
 use crate::history::{Answered, History, Operation, Question};

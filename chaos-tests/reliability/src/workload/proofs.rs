@@ -6,11 +6,16 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use registry_chaos_tests::proving::accept_policy;
-use registry_pki::SAMPLE_BANKS;
-use registry_client::proof::{Certificate, Policy, ProofClient, SecretKey, SignedCheckpoint, draft_policy};
+use registry_client::proof::{
+    Certificate, Policy, ProofClient, SecretKey, SignedCheckpoint, draft_policy,
+};
 use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{CertifyPledgeRequest, GetCheckpointRequest, ListPoliciesRequest, PolicyChange, SignatureDemand, SigningKeyRegistration};
+use registry_client::proto::{
+    CertifyPledgeRequest, GetCheckpointRequest, ListPoliciesRequest, PolicyChange, SignatureDemand,
+    SigningKeyRegistration,
+};
 use registry_client::{OperatorClient, TwoOfficers};
+use registry_pki::SAMPLE_BANKS;
 use sha2::{Digest as _, Sha256};
 use tokio::time::sleep;
 

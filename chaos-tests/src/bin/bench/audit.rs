@@ -5,8 +5,8 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use registry_chaos_tests::market::{INSTRUMENT, Market};
 use registry_audit::audit_node;
+use registry_chaos_tests::market::{INSTRUMENT, Market};
 use registry_client::proto::{Consistency, MoveHoldingRequest, Position};
 use serde::Serialize;
 

@@ -14,10 +14,13 @@ use futures::future::try_join_all;
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, bank_of, mix, open_day};
 use registry_client::ReadClient;
+use registry_client::proto::event_filter::About;
+use registry_client::proto::{
+    EventFilter, GetOverviewRequest, GetPeriodStatementRequest, GetStatementRequest,
+    ListEventsRequest, Trade,
+};
 use registry_pki as pki;
 use registry_pki::Role;
-use registry_client::proto::event_filter::About;
-use registry_client::proto::{EventFilter, GetOverviewRequest, GetPeriodStatementRequest, GetStatementRequest, ListEventsRequest, Trade};
 use serde::Serialize;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;

@@ -7,11 +7,11 @@ use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::verify_pledges_reply::Outcome;
 use registry_client::proto::{Consistency, Counters, VerifyPledgeRequest};
 use registry_client::{BankClient, FirmClient, ReadClient};
+use registry_pki as pki;
+use registry_pki::Role;
 use serde::Serialize;
 
 use crate::bed::{Bed, DISTANCE, NO_DISTANCE, Place};

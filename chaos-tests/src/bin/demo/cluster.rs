@@ -6,10 +6,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use clap::{Args, ValueEnum};
-use registry_chaos_tests::cluster::{Cluster, ClusterPlan, DrillTarget, Layout, Managed, find_binary, prepare_small_disks, repository_root, start_links};
+use registry_chaos_tests::cluster::{
+    Cluster, ClusterPlan, DrillTarget, Layout, Managed, find_binary, prepare_small_disks,
+    repository_root, start_links,
+};
 use registry_chaos_tests::market::{Market, bank_of};
-use registry_pki as pki;
 use registry_client::proto::BootstrapRequest;
+use registry_pki as pki;
 
 use crate::console::Console;
 use crate::kept;

@@ -9,14 +9,19 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use clap::{Args, ValueEnum};
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{Market, REFERENCE_PRICE_YUAN, bank_of, let_act_alone, open_day};
+use registry_chaos_tests::market::{
+    Market, REFERENCE_PRICE_YUAN, bank_of, let_act_alone, open_day,
+};
 use registry_chaos_tests::pledging::{self, Close};
 use registry_client::amount::parse_fen;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{DayRequest, VerifyPledgeRequest};
-use registry_client::{BankClient, Cluster, Connector, ExchangeClient, FirmClient, Identity, RegistryClient, TwoOfficers};
+use registry_client::{
+    BankClient, Cluster, Connector, ExchangeClient, FirmClient, Identity, RegistryClient,
+    TwoOfficers,
+};
+use registry_pki as pki;
+use registry_pki::Role;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::ACCOUNTS;

@@ -14,10 +14,10 @@ use registry_chaos_tests::file_year::{Desk, OFFICER, VINTAGE, YEAR, tonnes};
 use registry_chaos_tests::market::{credit_code, let_act_alone};
 use registry_chaos_tests::year::YearEnd;
 use registry_client::RegistryClient;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ApplySurrenderRequest, Factor, GetComplianceReportRequest};
+use registry_pki as pki;
+use registry_pki::Role;
 use serde_json::Value;
 
 use crate::console::{Console, grouped};

@@ -10,10 +10,10 @@ use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::{Cluster, shell_quoted};
 use registry_chaos_tests::pledging::recent_trading_days;
 use registry_client::amount::parse_fen;
-use registry_pki as pki;
-use registry_pki::{PkiError, Role, SAMPLE_BANKS};
 use registry_client::proto::{Account, Consistency, ListInstrumentsRequest};
 use registry_market_files::sample::DEFAULT_INSTRUMENT;
+use registry_pki as pki;
+use registry_pki::{PkiError, Role, SAMPLE_BANKS};
 
 use crate::context::{CONNECTION_VARIABLES, registryctl};
 

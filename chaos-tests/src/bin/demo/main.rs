@@ -31,9 +31,9 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
+use console::Console;
 use registry_chaos_tests::cluster::{Layout, repository_root};
 use registry_chaos_tests::wait;
-use console::Console;
 
 /// Starts six nodes as two cities, settles a published trading day, and prints the results. It then
 /// demonstrates a pledge and several compliance years.

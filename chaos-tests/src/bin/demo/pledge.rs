@@ -14,13 +14,17 @@ use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::opening_ms;
 use registry_chaos_tests::pledging::{self, Close, pledge};
 use registry_client::amount::{format_fen, parse_fen};
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::amend_pledge_request::Step;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::event::What;
-use registry_client::proto::{Account, AmendPledgeRequest, Amendment, AmendmentConfirmation, Consistency, GetAccountRequest, ListInstrumentsRequest, Pledge, PledgeRequest, PledgeStatus, ProposePledgeRequest, SearchEncumbrancesRequest, Trade, TradeKind, VerifyPledgeRequest};
+use registry_client::proto::{
+    Account, AmendPledgeRequest, Amendment, AmendmentConfirmation, Consistency, GetAccountRequest,
+    ListInstrumentsRequest, Pledge, PledgeRequest, PledgeStatus, ProposePledgeRequest,
+    SearchEncumbrancesRequest, Trade, TradeKind, VerifyPledgeRequest,
+};
 use registry_client::{BankClient, FirmClient, PledgeSearchClient, ReadClient};
+use registry_pki as pki;
+use registry_pki::Role;
 
 use crate::console::{Console, grouped};
 use crate::controls;

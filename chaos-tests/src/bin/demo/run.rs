@@ -6,7 +6,9 @@ use std::time::Duration;
 use anyhow::{Context as _, bail, ensure};
 use clap::ValueEnum;
 use registry_chaos_tests::IS_RELEASE_BUILD;
-use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, Managed, repository_root, start_links};
+use registry_chaos_tests::cluster::{
+    Cluster, ClusterPlan, Layout, Managed, repository_root, start_links,
+};
 use registry_chaos_tests::market::enter_calendar;
 use registry_chaos_tests::sample_day::SampleDay;
 use registry_market_files::load::load_population;

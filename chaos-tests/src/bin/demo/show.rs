@@ -5,9 +5,9 @@ use registry_chaos_tests::cluster::HeldState;
 use registry_chaos_tests::sample_day::SampleDay;
 use registry_client::amount::{format_fen, parse_fen, parse_signed_fen};
 use registry_client::proto::{Consistency, DailyPrice, ListBanksRequest, ListInstrumentsRequest};
-use registry_market_files::sample::SETTLEMENT_BANKS;
 use registry_client::workflow::{SettleReport, Stage, TopUpKind};
 use registry_client::{ReadClient, hex};
+use registry_market_files::sample::SETTLEMENT_BANKS;
 
 use crate::console::{Console, grouped};
 

@@ -7,15 +7,17 @@ use std::future::Future;
 
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _};
+use registry_audit::audit_node;
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{credit_code, mix, opening_ms};
 use registry_chaos_tests::year::YearEnd;
 use registry_client::amount::{format_fen, parse_fen};
-use registry_audit::audit_node;
-use registry_client::proto::{Account, AccountKind, Consistency, ListInstrumentsRequest, Trade, TradeKind};
-use registry_market_files::sample::DEFAULT_INSTRUMENT;
+use registry_client::proto::{
+    Account, AccountKind, Consistency, ListInstrumentsRequest, Trade, TradeKind,
+};
 use registry_client::{ReadClient, hex};
+use registry_market_files::sample::DEFAULT_INSTRUMENT;
 
 use crate::console::{Console, grouped};
 use crate::history::History;

@@ -63,7 +63,8 @@ impl Model {
         let cure = least(|more| (contract.tonnes + more).saturating_mul(per_tonne) >= required);
         let share = i128::from(close.0) * i128::from(contract.terms.loan_to_value_bp);
         let kept = least(|left| {
-            let line = contract.agreed_tonnes.min(left) * i128::from(contract.terms.warning_price.0);
+            let line =
+                contract.agreed_tonnes.min(left) * i128::from(contract.terms.warning_price.0);
             let required = line.max(contract.terms.principal.0.into());
             left.saturating_mul(share) >= i128::from(contract.terms.principal.0) * 10_000
                 && left.saturating_mul(per_tonne) >= required

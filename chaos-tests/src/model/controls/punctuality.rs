@@ -19,7 +19,9 @@ impl Model {
         year: ComplianceYear,
     ) -> bool {
         self.days_behind(account, year).into_iter().any(|day| {
-            day < beijing_day(self.now) && !self.is_delivery_awaited(day) && !self.is_opening_awaited(day)
+            day < beijing_day(self.now)
+                && !self.is_delivery_awaited(day)
+                && !self.is_opening_awaited(day)
         })
     }
 

@@ -4,17 +4,21 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use registry_chaos_tests::{beijing, scratch};
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{self, Market, bank_of, let_act_alone, opening_ms};
 use registry_chaos_tests::wait::eventually;
+use registry_chaos_tests::{beijing, scratch};
 use registry_client::RegistryClient;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
-use registry_client::proto::{DayRequest, DepositRequest, FundReserveRequest, GetDayRequest, HeldTradesRequest, OfficerOrder, OpenDayRequest, RaiseObjectionRequest, RepayReserveRequest, ReportBalanceRequest, RequestWithdrawalRequest, ReserveUse, ResolveObjectionRequest, ReturnSuspenseRequest, Trade};
+use registry_client::proto::{
+    DayRequest, DepositRequest, FundReserveRequest, GetDayRequest, HeldTradesRequest, OfficerOrder,
+    OpenDayRequest, RaiseObjectionRequest, RepayReserveRequest, ReportBalanceRequest,
+    RequestWithdrawalRequest, ReserveUse, ResolveObjectionRequest, ReturnSuspenseRequest, Trade,
+};
+use registry_pki as pki;
+use registry_pki::Role;
 use tonic::Code::{FailedPrecondition, NotFound};
 
 use super::{Bench, DATE, Refused, trade};

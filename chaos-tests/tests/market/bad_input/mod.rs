@@ -21,16 +21,18 @@ mod unnamed;
 
 use std::time::Duration;
 
+use prost::Message as _;
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, repository_root};
 use registry_chaos_tests::market::{self, Market, bank_of, open_day, opening_ms};
 use registry_chaos_tests::scratch;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{ApproveRequest, ControlledCommand, ProposeRequest, SettleTradeRequest, Trade, TradeKind};
+use registry_client::proto::{
+    ApproveRequest, ControlledCommand, ProposeRequest, SettleTradeRequest, Trade, TradeKind,
+};
 use registry_client::{ExchangeClient, RegistryClient, TwoOfficers};
 use registry_ledger::Reason;
-use prost::Message as _;
+use registry_pki as pki;
+use registry_pki::Role;
 use sha2::{Digest as _, Sha256};
 
 use crate::refusal::Refusals;

@@ -4,9 +4,11 @@ use registry_chaos_tests::ccer::item;
 use registry_chaos_tests::market::INSTRUMENT;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::BridgeClient;
+use registry_client::proto::{
+    AnnounceAuctionRequest, AuctionNotice, AuctionSide, ReceiveOffsetRequest,
+};
 use registry_pki as pki;
 use registry_pki::Role;
-use registry_client::proto::{AnnounceAuctionRequest, AuctionNotice, AuctionSide, ReceiveOffsetRequest};
 use tonic::Code::{AlreadyExists, InvalidArgument};
 
 use super::{Bench, DATE};

@@ -1,7 +1,7 @@
 //! The worked examples of the manual, computed by the client library with the ledger's defaults.
 
-use registry_market_files::emissions::{Factors, ITEMS, read_months};
 use registry_client::proto::{Installation, InstallationClass as Class};
+use registry_market_files::emissions::{Factors, ITEMS, read_months};
 
 use super::default_factors;
 

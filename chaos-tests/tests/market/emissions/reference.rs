@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use registry_market_files::emissions::{ITEMS, UNITS};
 use registry_docs::{assert_generated, table};
+use registry_market_files::emissions::{ITEMS, UNITS};
 
 use super::default_factors;
 

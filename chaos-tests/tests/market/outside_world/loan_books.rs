@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context as _, Result, ensure};
+use registry_audit::audit_node;
 use registry_chaos_tests::market::{Market, open_day, payment, set_parameter};
 use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::pledging::{self, Close, DAY_MS};
 use registry_client::BankClient;
 use registry_client::amount::{format_fen, parse_fen};
-use registry_audit::audit_node;
 use registry_client::proto::amend_pledge_request::Step;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;

@@ -9,11 +9,17 @@ use registry_chaos_tests::cluster::{Cluster, Layout, TimeSource};
 use registry_chaos_tests::market::{INSTRUMENT, Market, new_firm, opening_ms, set_parameter};
 use registry_chaos_tests::scratch;
 use registry_client::amount::format_fen;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{
+    AccountLimits, DailyLimits, GetJournalRequest, Issuance, ListEventsRequest, ParameterName,
+    Reversal, ReversalKind,
+};
+use registry_client::{
+    BankClient, ClientError, Connector, ExchangeClient, FirmClient, ReadClient, RegistryClient,
+    RepoClient, TwoOfficers,
+};
 use registry_pki as pki;
 use registry_pki::Role;
-use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{AccountLimits, DailyLimits, GetJournalRequest, Issuance, ListEventsRequest, ParameterName, Reversal, ReversalKind};
-use registry_client::{BankClient, ClientError, Connector, ExchangeClient, FirmClient, ReadClient, RegistryClient, RepoClient, TwoOfficers};
 use time::Date;
 use time::macros::date;
 

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
-use registry_client::amount::{format_fen, parse_signed_fen};
 use registry_audit::audit_node;
-use registry_client::proto::{Consistency, GetPaymentInstructionsRequest, GetReconciliationRequest, Reversal};
+use registry_client::amount::{format_fen, parse_signed_fen};
+use registry_client::proto::{
+    Consistency, GetPaymentInstructionsRequest, GetReconciliationRequest, Reversal,
+};
 use time::{Date, Duration, Weekday};
 
 use super::bank::{Amounts, BANKS, Bank, Entry, Owner, Purpose};

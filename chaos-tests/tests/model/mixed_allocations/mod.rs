@@ -9,8 +9,8 @@ mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use registry_audit::{EventKind as What, GoodsPot, Posting};
 use registry_chaos_tests::model::Rng;
-use registry_audit::{GoodsPot, Posting, EventKind as What};
 use registry_ledger::journal::Event;
 use registry_ledger::{AccountId, ComplianceStep, FileHeader};
 

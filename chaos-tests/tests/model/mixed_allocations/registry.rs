@@ -1,7 +1,10 @@
 //! A ledger whose events are audited as they are recorded.
 
 use registry_audit::{Auditor, Event};
-use registry_ledger::{Approval, ClusterCommand, Command, ControlsCommand, Entry, Genesis, Ledger, LedgerTime, Member, RULES_KNOWN, Receipt};
+use registry_ledger::{
+    Approval, ClusterCommand, Command, ControlsCommand, Entry, Genesis, Ledger, LedgerTime, Member,
+    RULES_KNOWN, Receipt,
+};
 
 use crate::audited::file_approval_bytes;
 

@@ -5,7 +5,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use registry_chaos_tests::cluster::{Cluster, DrillTarget, Layout, NodeConfig, RaftSection, registryctl_command};
+use registry_chaos_tests::cluster::{
+    Cluster, DrillTarget, Layout, NodeConfig, RaftSection, registryctl_command,
+};
 use registry_chaos_tests::link::{Command, Nodes};
 use registry_chaos_tests::market::{Market, bank_of, enter_calendar};
 use registry_chaos_tests::scratch;

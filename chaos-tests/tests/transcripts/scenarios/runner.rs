@@ -6,9 +6,9 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
+use registry_audit::audit_node;
 use registry_chaos_tests::market::Market;
 use registry_client::amount::parse_fen;
-use registry_audit::audit_node;
 use registry_client::proto::Consistency;
 use serde_json::Value;
 

@@ -28,7 +28,12 @@ impl Compliance {
     }
 
     /// Returns the firm's next due day, if the year's deadline has passed and the firm is not late.
-    pub(crate) fn extended_deadline(&self, account: u64, year: u64, in_force: InForce<'_>) -> Option<i64> {
+    pub(crate) fn extended_deadline(
+        &self,
+        account: u64,
+        year: u64,
+        in_force: InForce<'_>,
+    ) -> Option<i64> {
         let first = self.unmet_days(account, year, in_force).into_iter().min();
         first.filter(|_| !self.was_late(account, year, in_force))
     }

@@ -7,8 +7,8 @@ mod charges;
 use std::collections::HashMap;
 
 use anyhow::Result;
-use registry_client::amount::format_fen;
 use registry_client::BEIJING;
+use registry_client::amount::format_fen;
 use registry_presentation::say;
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;

@@ -115,7 +115,8 @@ mod tests {
 
     #[test]
     fn the_shipped_example_is_valid() {
-        let (_, settings) = read(include_str!("../../../../deploy/notifier/notifier.toml")).unwrap();
+        let (_, settings) =
+            read(include_str!("../../../../deploy/notifier/notifier.toml")).unwrap();
         assert_eq!(settings.mail.unwrap().security, Security::Starttls);
     }
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use registry_client::proto::GetStatusReply;
 use registry_client::NodeStatus;
+use registry_client::proto::GetStatusReply;
 
 use crate::health::{Sickness, fitness};
 

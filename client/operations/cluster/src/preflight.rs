@@ -5,9 +5,9 @@ mod stop;
 
 use std::collections::BTreeSet;
 
+use registry_client::NodeStatus;
 use registry_client::proto::{GetStatusReply, NodeRecord, Topology, VoterSet};
 use registry_wording::text;
-use registry_client::NodeStatus;
 
 use crate::compared::comparable;
 use crate::health::{Ailment, Health, Observation};

@@ -1,5 +1,5 @@
-use registry_client::proto::CityRecord;
 use registry_client::ClientError;
+use registry_client::proto::CityRecord;
 
 use super::*;
 

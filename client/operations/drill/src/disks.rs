@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use registry_client::NodeStatus;
-use registry_cluster::preflight::CAUGHT_UP_ENTRIES;
 use registry_client::proto::Topology;
+use registry_cluster::preflight::CAUGHT_UP_ENTRIES;
 use registry_wording::text;
 
 use crate::alerts::Situation;

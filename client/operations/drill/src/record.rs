@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
-use registry_client::proto::Topology;
 use registry_client::NodeStatus;
+use registry_client::proto::Topology;
 use registry_cluster::comparable;
 use registry_support::errors::Coded;
 use registry_support::statuses::error_if_all_unreachable;

@@ -3,10 +3,10 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use registry_cluster::preflight::CAUGHT_UP_ENTRIES;
-use registry_cluster::probe::{Contest, Probe, StallMonitor, bound_to, impatient};
 use registry_client::proto::{GetStatusReply, Topology};
 use registry_client::{NodeStatus, RegistryClient};
+use registry_cluster::preflight::CAUGHT_UP_ENTRIES;
+use registry_cluster::probe::{Contest, Probe, StallMonitor, bound_to, impatient};
 use registry_wording::text;
 use serde_json::Value;
 use tokio::sync::watch;

@@ -6,9 +6,9 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
+use registry_client::hex;
 use registry_cluster::probe::{ContestLog, ProbeLog, Sample, Stalls, impatient};
 use registry_cluster::{common_log_index, comparable};
-use registry_client::hex;
 use registry_support::clock::now_ms;
 use registry_wording::text;
 use serde::Serialize;

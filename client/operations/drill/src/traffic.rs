@@ -8,9 +8,9 @@ use std::ops::ControlFlow;
 use std::time::Instant;
 
 use anyhow::{Context as _, Result};
-use registry_cluster::probe::impatient;
 use registry_client::proto::{GetJournalRequest, ListEventsRequest, WatchEventsReply};
 use registry_client::{ClientError, FeedPosition, RegistryClient};
+use registry_cluster::probe::impatient;
 use serde::Serialize;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;

@@ -6,8 +6,8 @@ use std::str::FromStr;
 
 use anyhow::{Result, bail};
 use registry_client::proto::{Account, FindAccountsRequest};
-use registry_market_files::sample::uscc::{self, UsccError};
 use registry_client::{ClientError, Holder, RejectedError};
+use registry_market_files::sample::uscc::{self, UsccError};
 use registry_presentation::say;
 use registry_support::errors::{Malformed, Usage};
 use registry_support::text::narrow;

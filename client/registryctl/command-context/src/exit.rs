@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 use std::process::ExitCode;
 
-use registry_client::backup::BackupError;
 use registry_audit::{AuditError, Finding, StateError, kind_name};
-use registry_cluster::recovery::PlanError;
+use registry_client::backup::BackupError;
 use registry_client::recovery_report::ReportError;
 use registry_client::sealed_override::OverrideError;
 use registry_client::workflow::WorkflowError;
 use registry_client::{ClientError, RejectedError};
+use registry_cluster::recovery::PlanError;
 use registry_presentation::language::{self, Language, messages, say, translate};
 use registry_presentation::output::{self, Format};
 use registry_presentation::words::with_readable_times;

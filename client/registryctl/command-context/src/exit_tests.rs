@@ -1,6 +1,6 @@
 use anyhow::Context as _;
-use registry_client::RejectedError;
 use registry_audit::Checkpoint;
+use registry_client::RejectedError;
 use registry_presentation::reasons::{self, Explained};
 use registry_tables::{Column, Holds};
 

@@ -6,8 +6,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use registry_client::proto::Trade;
-use registry_market_files::sample::{DayTrade, Population, SampleFileError, read_trade_table_with, write_day_trades};
 use registry_market_files::load::wire_day_trade;
+use registry_market_files::sample::{
+    DayTrade, Population, SampleFileError, read_trade_table_with, write_day_trades,
+};
 use registry_presentation::say;
 use registry_support::output_file::{Audience, OutputFile};
 use registry_support::table_file::{Rows, misread, opened, report_notes, rows};

@@ -61,8 +61,8 @@ pub(crate) fn end_with_trade(global: &Global, file: &Path, date: &str) -> Result
 
 #[cfg(test)]
 mod tests {
-    use registry_market_files::sample::read_trade_table;
     use registry_market_files::load::wire_day_trade;
+    use registry_market_files::sample::read_trade_table;
 
     use super::*;
 

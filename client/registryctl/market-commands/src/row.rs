@@ -94,8 +94,8 @@ pub(crate) fn place_of_trade(file: &Rows<Trade>, row: usize) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use registry_market_files::sample::read_trade_table;
     use registry_market_files::load::wire_day_trade;
+    use registry_market_files::sample::read_trade_table;
 
     use super::*;
 

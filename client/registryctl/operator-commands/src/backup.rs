@@ -6,7 +6,10 @@ use std::time::Instant;
 use anyhow::Result;
 use clap::{ArgGroup, Args, Subcommand};
 use registry_client::backup::archive::{ArchiveReport, ArchiveWriter, verify_archive};
-use registry_client::backup::{BackupClient, BackupError, CreateOptions, FollowOptions, RestoreOptions, VerifiedBackup, create, follow, read_manifest, restore, verify_folder, verify_join};
+use registry_client::backup::{
+    BackupClient, BackupError, CreateOptions, FollowOptions, RestoreOptions, VerifiedBackup,
+    create, follow, read_manifest, restore, verify_folder, verify_join,
+};
 use registry_client::proto::{BackupManifest, GetStatusReply};
 use registry_client::signed::PeerAuthority;
 use registry_client::{NodeStatus, hex};

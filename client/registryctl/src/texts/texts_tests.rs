@@ -11,9 +11,11 @@ use polib::message::Message;
 use polib::metadata::CatalogMetadata;
 use polib::po_file;
 use prost_reflect::DescriptorPool;
-use registry_client::ClientError;
 use registry_audit::Finding;
-use registry_presentation::language::catalogue::{self, COMMANDS, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER};
+use registry_client::ClientError;
+use registry_presentation::language::catalogue::{
+    self, COMMANDS, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER,
+};
 use registry_presentation::language::template::Template;
 use registry_presentation::language::{Language, messages};
 
@@ -378,7 +380,10 @@ fn fields() -> Found {
         found.insert(reason.to_owned(), "docs/reference/errors.md".to_owned());
     }
     for key in registry_market_commands::query::view::STATEMENT_BALANCES.as_flattened() {
-        found.insert((*key).to_owned(), "client/registryctl/market-commands/src/query/view.rs".to_owned());
+        found.insert(
+            (*key).to_owned(),
+            "client/registryctl/market-commands/src/query/view.rs".to_owned(),
+        );
     }
     for folder in COMMAND_LINE {
         found_texts::keys_in_folder(&root(), folder, &mut found);

@@ -3,10 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
+use registry_client::proto::account_service_server::{AccountService, AccountServiceServer};
+use registry_client::proto::{
+    Account, FindAccountsReply, FindAccountsRequest, GetAccountReply, GetAccountRequest,
+    ListAccountsReply, ListAccountsRequest, MoveHoldingReply, MoveHoldingRequest, OpenAccountReply,
+    OpenAccountRequest,
+};
 use registry_pki as pki;
 use registry_pki::{Layout, Role};
-use registry_client::proto::account_service_server::{AccountService, AccountServiceServer};
-use registry_client::proto::{Account, FindAccountsReply, FindAccountsRequest, GetAccountReply, GetAccountRequest, ListAccountsReply, ListAccountsRequest, MoveHoldingReply, MoveHoldingRequest, OpenAccountReply, OpenAccountRequest};
 use tokio::runtime::Runtime;
 use tonic::transport::server::TcpIncoming;
 use tonic::transport::{Certificate, Identity, Server, ServerTlsConfig};

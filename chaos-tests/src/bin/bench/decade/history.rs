@@ -15,12 +15,15 @@ use registry_chaos_tests::file_year::library::SmallFile;
 use registry_chaos_tests::market::{Market, bank_of, credit_code};
 use registry_chaos_tests::persons::{self, PLATFORM};
 use registry_chaos_tests::year::YearEnd;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{Activity, ChargeTradingFeesRequest, ComplianceStep, DeclareEmissionsRequest, FirmRow, Installation, InstallationClass, MonthFigures, ParameterChange, ParameterName, VerifiedFigures};
+use registry_client::proto::{
+    Activity, ChargeTradingFeesRequest, ComplianceStep, DeclareEmissionsRequest, FirmRow,
+    Installation, InstallationClass, MonthFigures, ParameterChange, ParameterName, VerifiedFigures,
+};
 use registry_client::{FirmClient, PlatformClient};
 use registry_ledger::{Date, calendar};
+use registry_pki as pki;
+use registry_pki::Role;
 
 use crate::report::say;
 use crate::size::{CASH_FEN_EACH, TONNES_EACH};

@@ -27,10 +27,10 @@ use registry_chaos_tests::sample_day::{FIGURES, must_show};
 use registry_client::amount::format_fen;
 use registry_client::proto::controlled_command::Command as Controlled;
 use registry_client::proto::{Account, PreviousClose, Trade};
-use registry_market_files::sample::{Population, write_published_days};
-use registry_market_files::load::{AccountNumbers, LoadOptions, wire_day_trades};
 use registry_client::{ReadClient, TwoOfficers};
 use registry_core::random::Random;
+use registry_market_files::load::{AccountNumbers, LoadOptions, wire_day_trades};
+use registry_market_files::sample::{Population, write_published_days};
 use time::Date;
 
 use crate::console::{Console, grouped};

@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use registry_client::amount::format_fen;
-use registry_market_files::sample::{DayFigures, DayTrade, GenerateError, Population, PublishedDay};
 use registry_core::random::Random;
+use registry_market_files::sample::{
+    DayFigures, DayTrade, GenerateError, Population, PublishedDay,
+};
 use time::Date;
 
 use super::calendar::{FIRST_DAY, trading_days_before};

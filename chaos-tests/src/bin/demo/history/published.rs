@@ -5,7 +5,9 @@ use std::io::Read;
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow, ensure};
-use registry_market_files::sample::{AuctionFigures, DayFigures, PublishedDay, read_published_days};
+use registry_market_files::sample::{
+    AuctionFigures, DayFigures, PublishedDay, read_published_days,
+};
 
 /// The published figures of one instrument on one day.
 #[derive(Clone, Debug, PartialEq, Eq)]

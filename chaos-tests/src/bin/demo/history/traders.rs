@@ -11,9 +11,11 @@ use futures::future::try_join_all;
 use registry_client::TwoOfficers;
 use registry_client::amount::format_fen;
 use registry_client::proto::officer_order::Order;
-use registry_client::proto::{DepositRequest, Issuance, MoveHoldingRequest, Position, RegisterInstrumentRequest};
-use registry_market_files::sample::{DayTrade, Firm, Population};
+use registry_client::proto::{
+    DepositRequest, Issuance, MoveHoldingRequest, Position, RegisterInstrumentRequest,
+};
 use registry_market_files::load::{AccountNumbers, LoadOptions, load_population};
+use registry_market_files::sample::{DayTrade, Firm, Population};
 
 use super::plan::{Days, Line};
 

@@ -1,8 +1,8 @@
 //! Generates figures for unpublished days. The price follows a random walk that stays within the
 //! daily limits and ends exactly at a given close.
 
-use registry_market_files::sample::{DayFigures, SessionPrices};
 use registry_core::random::Random;
+use registry_market_files::sample::{DayFigures, SessionPrices};
 use time::Date;
 
 /// Basis points (hundredths of a percent) in 100%.

@@ -8,10 +8,13 @@ use registry_chaos_tests::ccer::{Faults, ReferenceRegistry};
 use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::bridge::{Bridge, OtherRegistry};
+use registry_client::proto::{
+    ListComplianceRequest, ListOffsetInstructionsRequest, ListOffsetsRequest, Offset, OffsetItem,
+    ReleaseOffsetRequest, SurrenderState,
+};
+use registry_client::{BridgeClient, ReadClient};
 use registry_pki as pki;
 use registry_pki::Role;
-use registry_client::proto::{ListComplianceRequest, ListOffsetInstructionsRequest, ListOffsetsRequest, Offset, OffsetItem, ReleaseOffsetRequest, SurrenderState};
-use registry_client::{BridgeClient, ReadClient};
 
 use super::name;
 use super::stage::{HUBEI, OFFSETTING, Stage};

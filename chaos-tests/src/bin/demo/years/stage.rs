@@ -9,12 +9,14 @@ use anyhow::{bail, ensure};
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, repository_root};
 use registry_chaos_tests::market::{credit_code, opening_ms};
 use registry_chaos_tests::year::YearEnd;
-use registry_pki as pki;
-use registry_pki::Role;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
-use registry_client::proto::{AccountKind, FreezeLifting, FreezeOrder, FreezeTarget, OpenAccountRequest};
+use registry_client::proto::{
+    AccountKind, FreezeLifting, FreezeOrder, FreezeTarget, OpenAccountRequest,
+};
 use registry_client::{ClientError, FirmClient};
+use registry_pki as pki;
+use registry_pki::Role;
 
 pub(super) const HUBEI: u32 = 42;
 pub(super) const OFFSETTING: u64 = 1;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use registry_client::ClientError;
 use registry_client::proto::Factor;
 use registry_wording::text;
 use rust_decimal::Decimal;
-use registry_client::ClientError;
 
 /// The largest value that the registry accepts. The formulas rely on this limit.
 const LARGEST_VALUE: u32 = 100_000;

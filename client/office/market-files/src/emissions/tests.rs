@@ -1,7 +1,9 @@
 //! The detailed file. The worked examples are tested with the ledger's own factors, in
 //! `chaos-tests/tests/market/emissions`.
 
-use registry_client::proto::{Activity, Declaration, Factor, Installation, InstallationActivity, InstallationClass as Class};
+use registry_client::proto::{
+    Activity, Declaration, Factor, Installation, InstallationActivity, InstallationClass as Class,
+};
 use registry_tables::Fault;
 
 use super::*;

@@ -7,16 +7,21 @@ mod wire;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use registry_client::proto::officer_order::Order;
-use registry_client::proto::{AccountKind, Consistency, DepositRequest, Issuance, ListBanksRequest, ListInstrumentsRequest, MoveHoldingRequest, OpenAccountRequest, OpenBankRequest, Position, RegisterInstrumentRequest};
-use registry_wording::text;
-use registry_client::workflow::{During as _, WorkflowError};
 pub use self::wire::{renumber_day, wire_day_trade, wire_day_trades};
+use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use registry_client::amount::{format_fen, parse_fen};
+use registry_client::proto::officer_order::Order;
+use registry_client::proto::{
+    AccountKind, Consistency, DepositRequest, Issuance, ListBanksRequest, ListInstrumentsRequest,
+    MoveHoldingRequest, OpenAccountRequest, OpenBankRequest, Position, RegisterInstrumentRequest,
+};
+use registry_client::workflow::{During as _, WorkflowError};
 use registry_client::{ClientError, ReadClient, RegistryClient, TwoOfficers, is_valid_request_id};
+use registry_wording::text;
 
-use crate::sample::{DEFAULT_INSTRUMENT, DayTrade, Firm, Population, SETTLEMENT_BANKS, SettlementBank};
+use crate::sample::{
+    DEFAULT_INSTRUMENT, DayTrade, Firm, Population, SETTLEMENT_BANKS, SettlementBank,
+};
 
 /// Maximum length of a run name. It leaves space in a request id for a credit code and a step name.
 const LONGEST_RUN: usize = 24;

@@ -1,10 +1,10 @@
 //! Opens accounts with the numbers that they have in the file. The registry numbers the accounts of
 //! one request in order.
 
-use registry_client::proto::{AccountKind, BookLoading, Consistency, OpeningBooks};
-use registry_wording::text;
-use registry_client::workflow::{During as _, WorkflowError};
 use registry_client::TwoOfficers;
+use registry_client::proto::{AccountKind, BookLoading, Consistency, OpeningBooks};
+use registry_client::workflow::{During as _, WorkflowError};
+use registry_wording::text;
 
 use super::{AccountNumbers, LoadOptions, open_account};
 use crate::sample::Firm;

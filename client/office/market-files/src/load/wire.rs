@@ -1,9 +1,9 @@
 //! Converts sample trades to the messages that the exchange sends.
 
-use registry_client::proto::{Trade, TradeKind};
-use registry_wording::text;
-use registry_client::workflow::WorkflowError;
 use registry_client::amount::format_fen;
+use registry_client::proto::{Trade, TradeKind};
+use registry_client::workflow::WorkflowError;
+use registry_wording::text;
 
 use super::AccountNumbers;
 use crate::sample::{DayTrade, Method};

@@ -2,10 +2,10 @@
 
 use std::io;
 
+use registry_client::amount::parse_fen;
 use registry_tables::{Fault, Problem, Row};
 use registry_wording::{error_texts, text};
 use time::Date;
-use registry_client::amount::parse_fen;
 
 use super::money::{self, MAX_AMOUNT_FEN, MAX_PRICE_FEN, MAX_QUANTITY_TCO2E};
 use super::uscc;

@@ -1,7 +1,7 @@
 //! Generates a day's trades from its published figures.
 
-use registry_wording::error_texts;
 use registry_client::BEIJING;
+use registry_wording::error_texts;
 use time::{Date, OffsetDateTime, Time};
 
 use super::block::block_fills;

@@ -5,8 +5,8 @@
 use std::collections::HashSet;
 
 use proptest::prelude::*;
-use sha2::{Digest, Sha256};
 use registry_client::BEIJING;
+use sha2::{Digest, Sha256};
 use time::macros::date;
 use time::{Date, OffsetDateTime};
 
@@ -14,7 +14,8 @@ use super::rules::BLOCK_MIN_TCO2E;
 use super::*;
 
 pub(super) fn shipped_days() -> Vec<DayFigures> {
-    read_figures(include_bytes!("../../../deploy/sample-days/figures.csv").as_slice()).unwrap()
+    read_figures(include_bytes!("../../../../../deploy/sample-days/figures.csv").as_slice())
+        .unwrap()
 }
 
 fn generate(

@@ -4,11 +4,11 @@ use std::collections::HashSet;
 use std::io::{Read, Write};
 use std::ops::Range;
 
+use registry_client::BEIJING;
 use registry_tables::{Column, Fault, Holds, Options, Row, Table};
 use registry_wording::text;
-use registry_client::BEIJING;
-use time::macros::{format_description, offset};
-use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
+use time::macros::format_description;
+use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time};
 
 use super::cells::{SampleFileError, Values as _};
 use super::money::yuan;
@@ -32,7 +32,6 @@ const KINDS: &[(&str, &[&str])] = &[
     ("block", &["大宗协议", "大宗", "大宗协议交易", "20"]),
     ("auction", &["单向竞价", "单向竞价交易", "21"]),
 ];
-
 
 /// The method of a trade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use registry_core::fitness::{Fitness, Sickness};
 use registry_client::proto::GetStatusReply;
+use registry_core::fitness::{Fitness, Sickness};
 
 /// Why a node is not healthy. The most serious reason comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

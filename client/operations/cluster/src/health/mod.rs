@@ -15,9 +15,9 @@ mod service;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use registry_core::fitness::{Fitness, Sickness};
 use registry_client::NodeStatus;
 use registry_client::proto::{GetStatusReply, MemberStatus};
+pub use registry_core::fitness::{Fitness, Sickness};
 
 pub use self::ailment::{Ailment, fitness};
 pub use self::observation::{Observation, most_specific_error, observe};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use tokio::time::Instant;
 use registry_client::{ClientError, NodeStatus, OperatorClient};
+use tokio::time::Instant;
 
 use super::{Ailment, Health, is_far_behind};
 use crate::compared::common_log_index;

@@ -3,9 +3,9 @@
 //! The generator decides what is really wrong with each node. The properties compare the verdicts
 //! with that truth, and never with the code that derives the verdicts.
 
-use registry_core::random::Random;
-use registry_client::proto::Alarm;
 use registry_client::ClientError;
+use registry_client::proto::Alarm;
+use registry_core::random::Random;
 
 use super::*;
 use crate::preflight::Planned;

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use registry_client::NodeStatus;
 use registry_client::proto::{NodeRecord, VoterSet};
 use registry_wording::text;
-use registry_client::NodeStatus;
 
 use super::{Check, ClusterView, check, names};
 use crate::health::Observation;
@@ -136,8 +136,8 @@ impl ClusterView<'_> {
 
 #[cfg(test)]
 mod tests {
-    use registry_client::proto::{GetStatusReply, OneCity};
     use registry_client::ClientError;
+    use registry_client::proto::{GetStatusReply, OneCity};
 
     use super::super::tests::{cluster, with};
     use super::*;

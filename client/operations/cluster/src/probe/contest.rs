@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use registry_client::RegistryClient;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use registry_client::RegistryClient;
 
 use super::{ProbeAccount, Sample, deposit};
 

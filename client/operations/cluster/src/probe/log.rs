@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
-use registry_wording::text;
 use registry_client::{ClientError, RegistryClient};
+use registry_wording::text;
 
 use super::{ProbeAccount, Sample, Stalls, deposit};
 

@@ -10,9 +10,9 @@ mod stalls;
 use std::time::{Duration, Instant};
 
 use registry_client::proto::{Consistency, DepositRequest, GetAccountRequest, Stamp};
+use registry_client::{ClientError, Cluster, Identity, RegistryClient};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use registry_client::{ClientError, Identity, RegistryClient, Cluster};
 
 pub use contest::{Contest, ContestLog, Contested};
 pub use log::{Presence, ProbeLog};

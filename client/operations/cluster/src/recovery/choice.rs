@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use futures::future::join_all;
 use prost::Message as _;
 use registry_client::proto::{GetStatusReply, RecoveryPlan};
-use registry_wording::error_texts;
 use registry_client::{ClientError, OperatorClient};
+use registry_wording::error_texts;
 
 use crate::health::Health;
 
@@ -71,13 +71,11 @@ pub async fn choose_ledger(operator: &OperatorClient, city: &str) -> Result<Choi
     let health = Health::new(&statuses);
     let nodes: Vec<(&str, &GetStatusReply)> =
         health.responding().iter().map(|(node, it)| (node.endpoint.as_str(), *it)).collect();
-    let is_stopped =
-        |it: &GetStatusReply| it.alarm_list.iter().any(|it| it.code == "LEDGER_SPLIT");
+    let is_stopped = |it: &GetStatusReply| it.alarm_list.iter().any(|it| it.code == "LEDGER_SPLIT");
     // Both operators must approve on the same node.
     let signers = nodes.iter().filter(|(_, it)| it.city == city && is_stopped(it));
     let signer = signers.min_by_key(|(_, it)| it.node_id);
-    let (signer, own) =
-        signer.ok_or_else(|| ChoiceError::NotStopped { city: city.to_owned() })?;
+    let (signer, own) = signer.ok_or_else(|| ChoiceError::NotStopped { city: city.to_owned() })?;
     let may_serve = || ChoiceError::RivalMayServe { city: city.to_owned() };
     // Stop nothing unless the choice can be completed.
     let is_rival = |it: &GetStatusReply| !voters(own).flatten().any(|id| *id == it.node_id);
@@ -121,7 +119,6 @@ pub async fn choose_ledger(operator: &OperatorClient, city: &str) -> Result<Choi
     outcome.missed = names.filter(|name| !outcome.resumed.contains(name)).collect();
     Ok(outcome)
 }
-
 
 /// Returns the sets of voters in a node's ledger. A quorum needs a majority of each set.
 fn voters(node: &GetStatusReply) -> impl Iterator<Item = &Vec<u64>> {

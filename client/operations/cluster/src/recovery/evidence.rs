@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use registry_proto::LogPosition;
 use registry_client::proto::{Evidence, InspectReply, RecoveryPlan, Survivor};
+use registry_proto::LogPosition;
 
 use super::plan::{Survey, sufficient};
 use super::sick::sickness;

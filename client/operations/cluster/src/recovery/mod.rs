@@ -21,7 +21,9 @@ pub use self::choice::{Choice, ChoiceError, choose_ledger};
 pub use self::evidence::Proof;
 pub use self::plan::{PlanError, Survey, plan_sha256};
 pub use self::resume::NextPlan;
-pub use self::split::{Bookings, Branch, Comparison, SplitError, bookings_of_branch, compare_ledgers};
+pub use self::split::{
+    Bookings, Branch, Comparison, SplitError, bookings_of_branch, compare_ledgers,
+};
 use crate::health::Health;
 
 /// Queries every responding node for the state of its log, and for whether it can reach the
@@ -52,8 +54,7 @@ pub async fn survey(operator: &OperatorClient, lost_city: &str) -> Result<Survey
         .iter()
         .map(async |(endpoint, _)| (operator.inspect(endpoint, lost_city).await, began.elapsed()));
     let mut survivors = Vec::new();
-    for ((reply, waited), (endpoint, status)) in join_all(asked).await.into_iter().zip(&in_part)
-    {
+    for ((reply, waited), (endpoint, status)) in join_all(asked).await.into_iter().zip(&in_part) {
         let reply = match reply {
             Ok(reply) => reply,
             Err(ClientError::Unavailable { cause, .. }) => {
@@ -84,7 +85,9 @@ pub async fn survey(operator: &OperatorClient, lost_city: &str) -> Result<Survey
 ///
 /// # Errors
 /// `Client` if a node refuses the inspection.
-pub async fn last_recovery(operator: &OperatorClient) -> Result<Option<(Survey, RecoveryPlan)>, PlanError> {
+pub async fn last_recovery(
+    operator: &OperatorClient,
+) -> Result<Option<(Survey, RecoveryPlan)>, PlanError> {
     let nodes = operator.statuses_of_all(0).await;
     let in_part = taking_part(&Health::new(&nodes));
     let asked = in_part.iter().map(|(endpoint, _)| operator.inspect(endpoint, ""));
@@ -101,7 +104,6 @@ pub async fn last_recovery(operator: &OperatorClient) -> Result<Option<(Survey, 
     let plan = plans.filter(|plan| Some(plan.recovery_epoch) == epoch).last();
     Ok(plan.map(|plan| (Survey { survivors }, plan)))
 }
-
 
 fn check_city(topology: &Topology, lost_city: &str) -> Result<(), PlanError> {
     let cities: Vec<&str> = topology.cities.iter().map(|of| of.city.as_str()).collect();

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use prost::Message as _;
+use registry_client::ClientError;
 use registry_client::proto::{InspectReply, RecoveryPlan, Survivor, Topology, VoterSet};
 use registry_wording::{error_texts, text};
 use sha2::{Digest as _, Sha256};
-use registry_client::ClientError;
 
 /// How much a recovery increases the Raft term. The new term must exceed any term that the
 /// partitioned city could reach by repeated elections.

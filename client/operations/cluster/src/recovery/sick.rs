@@ -3,8 +3,8 @@
 //! A sick voter never survives a recovery, because the recovery rewrites and reopens its storage.
 //! Its knowledge of acknowledged entries still counts against the plan.
 
-use registry_core::fitness::{Fitness, Sickness};
 use registry_client::proto::{InspectReply, RecoveryPlan, Survivor, Topology};
+use registry_core::fitness::{Fitness, Sickness};
 
 use super::plan::{PlanError, Survey, seated, voters};
 

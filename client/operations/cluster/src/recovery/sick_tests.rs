@@ -1,7 +1,7 @@
 //! Recovery plans with sick survivors. Shanghai is lost, and entry 80 was acknowledged.
 
-use registry_core::random::Random;
 use registry_client::proto::{Evidence, HeldLog, VoterSet};
+use registry_core::random::Random;
 
 use super::*;
 use crate::health::property_tests::for_each_seed;

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use futures::future::join_all;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{AppliedRequest, Event, ListLocalEventsReply};
-use registry_wording::error_texts;
 use registry_client::{ClientError, OperatorClient};
+use registry_wording::error_texts;
 
 const PAGE_EVENTS: u32 = 1_000;
 
@@ -199,7 +199,11 @@ async fn without_ancestors(
 
 /// Finds the number of shared events by binary search. The ledgers never share an event after
 /// they have diverged, because each event has its log position, its time and a salt.
-async fn common_events(operator: &OperatorClient, one: &Branch, other: &Branch) -> Result<u64, ClientError> {
+async fn common_events(
+    operator: &OperatorClient,
+    one: &Branch,
+    other: &Branch,
+) -> Result<u64, ClientError> {
     let (mut shared, mut at_most) = (0, one.event_count.min(other.event_count));
     while shared < at_most {
         let middle = shared + (at_most - shared).div_ceil(2);
@@ -211,7 +215,6 @@ async fn common_events(operator: &OperatorClient, one: &Branch, other: &Branch) 
     }
     Ok(shared)
 }
-
 
 /// Returns one branch for each recovery epoch. The result does not depend on the order of `replies`.
 fn branches(mut replies: Vec<(String, ListLocalEventsReply)>) -> Vec<Branch> {

@@ -4,7 +4,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 use clap::Args;
-use registry_audit::{AuditCounts, AuditState, Checkpoint, OverAllocation, StateError, audit_file_with_books, audit_node_from, kind_name};
+use registry_audit::{
+    AuditCounts, AuditState, Checkpoint, OverAllocation, StateError, audit_file_with_books,
+    audit_node_from, kind_name,
+};
 use registry_client::proto::{GetJournalRequest, GetStatusReply};
 use registry_client::{hex, unhex};
 use registry_command_context::global::Global;

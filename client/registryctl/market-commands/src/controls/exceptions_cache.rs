@@ -8,9 +8,9 @@ use std::io::BufReader;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use registry_client::hex;
 use registry_audit::Date;
 use registry_audit::exceptions::ReportState;
+use registry_client::hex;
 use registry_command_context::global::Global;
 use registry_support::output_file::{self, Audience};
 use registry_support::state_folder;

@@ -1,7 +1,7 @@
 //! The exceptions report as a page of output.
 
-use registry_client::amount::format_fen;
 use registry_audit::exceptions::{Exception, Level, Report};
+use registry_client::amount::format_fen;
 use registry_presentation::language::{self, translate};
 use registry_presentation::output::{Page, Record, moment, title};
 use registry_presentation::say;

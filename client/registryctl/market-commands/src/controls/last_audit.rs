@@ -8,9 +8,9 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow};
+use registry_audit::{AuditError, Checkpoint};
 use registry_client::backup::create_private_folder;
 use registry_client::hex;
-use registry_audit::{AuditError, Checkpoint};
 use registry_command_context::global::Global;
 use registry_presentation::say;
 use registry_support::errors::Advice;

@@ -4,13 +4,18 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Error, Result};
 use clap::Args;
-use registry_market_files::emissions::{ComputedMonth, Factors, in_force, is_same_activity, read_months_with, replaced_declaration};
-use registry_client::proto::{Declaration, DeclareEmissionsRequest, ListDeclarationsRequest, ListFactorsRequest, ListFirmsRequest, MonthFigures, PreviewDeclarationsRequest, Stamp};
+use registry_client::proto::{
+    Declaration, DeclareEmissionsRequest, ListDeclarationsRequest, ListFactorsRequest,
+    ListFirmsRequest, MonthFigures, PreviewDeclarationsRequest, Stamp,
+};
 use registry_client::{ClientError, ReadClient, hex};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::{Global, Origin};
 use registry_command_context::notes::{REPORTER, options, tell};
 use registry_command_context::{confirmation, exit, own, preview};
+use registry_market_files::emissions::{
+    ComputedMonth, Factors, in_force, is_same_activity, read_months_with, replaced_declaration,
+};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_presentation::words::grouped;

@@ -2,11 +2,11 @@
 
 use anyhow::Result;
 use clap::Args;
-use registry_market_files::emissions::in_force;
 use registry_client::proto::{Declaration, ListDeclarationsRequest, ListFirmsRequest};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::own;
+use registry_market_files::emissions::in_force;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::message::columns;
 use registry_presentation::views::stamp;

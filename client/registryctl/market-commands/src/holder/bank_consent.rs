@@ -11,8 +11,8 @@ use registry_command_context::global::Global;
 use registry_command_context::own;
 use registry_command_context::paging::{Paging, paged};
 use registry_presentation::output::{Page, Record};
-use registry_presentation::{say, sentence};
 use registry_presentation::views::stamp;
+use registry_presentation::{say, sentence};
 use registry_support::date::Day;
 use registry_support::errors::Usage;
 
@@ -221,10 +221,17 @@ impl List {
         // For a caller that is not a bank, the default 0 selects all banks.
         let bank_id = own::bank(self.bank, global).unwrap_or_default();
         let request = self.request(bank_id, global).await?;
-        let ListConsentsRequest { account_id, after_account_id, page_size, consistency, .. } = request;
+        let ListConsentsRequest { account_id, after_account_id, page_size, consistency, .. } =
+            request;
         let text = String::new();
-        let of_searches =
-            ListSearchConsentsRequest { account_id, bank_id, text, after_account_id, page_size, consistency };
+        let of_searches = ListSearchConsentsRequest {
+            account_id,
+            bank_id,
+            text,
+            after_account_id,
+            page_size,
+            consistency,
+        };
         let reads = global.reads()?;
         let (compliance, intensity, search) = futures::try_join!(
             reads.list_consents(request),
@@ -232,7 +239,11 @@ impl List {
             reads.list_search_consents(of_searches),
         )?;
         // The page ends where the shortest of the three pages ends.
-        let ends = [compliance.next_after_account_id, intensity.next_after_account_id, search.next_after_account_id];
+        let ends = [
+            compliance.next_after_account_id,
+            intensity.next_after_account_id,
+            search.next_after_account_id,
+        ];
         let next = ends.into_iter().filter(|end| *end > 0).min();
         let searches = search.consents.into_iter().filter(|it| it.in_force).map(|it| Consent {
             account_id: it.account_id,
@@ -246,7 +257,9 @@ impl List {
         let rows = |first: usize| {
             let scoped = ["compliance", "intensity", "search"].into_iter().zip(&lists).skip(first);
             let rows = scoped.flat_map(|(scope, list)| {
-                let row = move |it| compliance::view::consent(it).with_words("scope", scope, scope_name(scope));
+                let row = move |it| {
+                    compliance::view::consent(it).with_words("scope", scope, scope_name(scope))
+                };
                 list.iter().map(row)
             });
             rows.collect()

@@ -1,8 +1,8 @@
 //! The caller's role, its connection and its clock, which all topics of the inbox share.
 
 use anyhow::{Context as _, Result};
-use registry_client::{ReadClient, BEIJING};
 use registry_client::proto::Stamp;
+use registry_client::{BEIJING, ReadClient};
 use registry_command_context::global::Global;
 use registry_presentation::say;
 use registry_support::clock::now_ms;

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use anyhow::Result;
 use clap::ValueEnum as _;
-use registry_market_files::emissions::{Factors, read_months_with};
 use registry_client::proto::{Factor, Installation, InstallationClass};
+use registry_market_files::emissions::{Factors, read_months_with};
 use registry_market_files::sample::{Population, read_published_days_with, read_trade_table_with};
 use registry_support::reporter::Reporter;
 use registry_tables::Options;

@@ -57,7 +57,8 @@ pub(crate) fn substitution(pledge: &Pledge) -> Vec<String> {
     let offered = pledge.substitution.as_ref().and_then(|it| it.terms.as_ref());
     let Some((offered, terms)) = offered.zip(pledge.terms.as_ref()) else { return Vec::new() };
     let now = sentence!("the warning line is now {} yuan", terms.warning_price_yuan);
-    [vec![now], substitute_lines(&offered.warning_price_yuan, &offered.disposal_price_yuan)].concat()
+    [vec![now], substitute_lines(&offered.warning_price_yuan, &offered.disposal_price_yuan)]
+        .concat()
 }
 
 pub(crate) fn court_freeze(pledge: &Pledge) -> Option<String> {

@@ -3,7 +3,10 @@
 use anyhow::{Result, bail};
 use clap::Args;
 use registry_audit::Event;
-use registry_client::proto::{GetProofRequest, IssueVerificationCodeRequest, SearchEncumbrancesReply, SearchEncumbrancesRequest};
+use registry_client::proto::{
+    GetProofRequest, IssueVerificationCodeRequest, SearchEncumbrancesReply,
+    SearchEncumbrancesRequest,
+};
 use registry_client::{ClientError, PledgeSearchClient};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;

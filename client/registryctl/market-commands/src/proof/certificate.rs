@@ -5,10 +5,14 @@ use std::path::PathBuf;
 use anyhow::{Result, bail};
 use clap::builder::RangedI64ValueParser;
 use clap::{Args, Subcommand};
-use registry_client::ClientError;
 use registry_audit::Event;
+use registry_client::ClientError;
 use registry_client::proof::{Certificate, ProofClient};
-use registry_client::proto::{CertifyCancellationRequest, CertifyComplianceRequest, CertifyIntensityRequest, CertifyMeasureRequest, CertifyPledgeRequest, CertifyReply, CertifyStatementRequest, CertifySurrenderRequest, GetProofRequest, IntensityPeriod};
+use registry_client::proto::{
+    CertifyCancellationRequest, CertifyComplianceRequest, CertifyIntensityRequest,
+    CertifyMeasureRequest, CertifyPledgeRequest, CertifyReply, CertifyStatementRequest,
+    CertifySurrenderRequest, GetProofRequest, IntensityPeriod,
+};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::exit::UNAVAILABLE;
 use registry_command_context::global::Global;

@@ -3,9 +3,9 @@
 //! An event is interpreted by its kind alone, never by its text. The journal also contains free
 //! text, such as an objection that merely claims that a pledge exists.
 
+use registry_audit::{Event, EventKind as What, Movement, PledgeState, StatementFigures};
 use registry_client::amount::format_fen;
 use registry_client::hex;
-use registry_audit::{Event, Movement, PledgeState, StatementFigures, EventKind as What};
 use registry_client::proto::PledgeStatus;
 use registry_presentation::output::{Page, Record};
 use sha2::{Digest as _, Sha256};

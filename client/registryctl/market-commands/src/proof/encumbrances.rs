@@ -1,7 +1,7 @@
 //! Describes the report of a search for encumbrances. `client/browser/verifier/encumbrances.js`
 //! shows the same facts.
 
-use registry_audit::{EncumbranceReport, Event, InstrumentEncumbrances, EventKind as What};
+use registry_audit::{EncumbranceReport, Event, EventKind as What, InstrumentEncumbrances};
 use registry_presentation::language::titled;
 use registry_presentation::output::{Page, Record};
 

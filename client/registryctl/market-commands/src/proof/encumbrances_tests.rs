@@ -1,6 +1,8 @@
 //! The verdict and the tables of a search report.
 
-use registry_audit::{ComingSurrender, Date, EncumbranceReport, Event, InstrumentEncumbrances, EventKind as What};
+use registry_audit::{
+    ComingSurrender, Date, EncumbranceReport, Event, EventKind as What, InstrumentEncumbrances,
+};
 
 use super::claim::Claim;
 use super::encumbrances::page;

@@ -1,7 +1,7 @@
 //! Describes the proof certificates of emission intensity and of reduction measures.
 //! `client/browser/verifier/intensity.js` shows the same facts.
 
-use registry_audit::{ClassIntensity, Figure, InstallationClass, Intensity, EventKind as What};
+use registry_audit::{ClassIntensity, EventKind as What, Figure, InstallationClass, Intensity};
 use registry_client::proto;
 use registry_presentation::language::titled;
 use registry_presentation::output::Record;

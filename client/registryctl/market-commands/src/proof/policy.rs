@@ -5,11 +5,11 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
-use registry_cluster::health::{Health, most_specific_error};
 use registry_client::hex;
 use registry_client::proof::{Policy, draft_policy};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{GetStatusReply, ListPoliciesRequest, PolicyChange, SigningPolicy};
+use registry_cluster::health::{Health, most_specific_error};
 use registry_command_context::files;
 use registry_command_context::global::Global;
 use registry_presentation::output::{self, Page, Record};

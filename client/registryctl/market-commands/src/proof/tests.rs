@@ -1,6 +1,6 @@
 //! Certificates as people bring them, and on paper.
 
-use registry_audit::{Event, PledgeState, EventKind as What};
+use registry_audit::{Event, EventKind as What, PledgeState};
 use registry_client::proof::Policy;
 use registry_support::text::decode_text;
 
@@ -9,7 +9,8 @@ use super::vectors_tests::dated_pledge;
 use super::{paper, verify};
 
 const POLICY: &str = include_str!("../../../../../proto/proof/tests/example/policy.txt");
-const CERTIFICATE: &str = include_str!("../../../../../proto/proof/tests/example/pledge-17.tlog-proof");
+const CERTIFICATE: &str =
+    include_str!("../../../../../proto/proof/tests/example/pledge-17.tlog-proof");
 
 fn proven(bytes: &[u8]) -> Result<Event, String> {
     let policy: Policy = POLICY.parse().expect("a policy");

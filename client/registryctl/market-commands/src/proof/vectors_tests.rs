@@ -7,9 +7,15 @@
 use std::path::PathBuf;
 
 use data_encoding::{BASE64, HEXLOWER};
-use registry_audit::{ClassIntensity, Date, Event, Figure, InstallationClass, Instrument, Intensity, IntensityPeriod, Measure, Movement, PledgeParties, PledgeState, PositionPart, Posting, StatementFigures, EventKind as What};
+use registry_audit::{
+    ClassIntensity, Date, Event, EventKind as What, Figure, InstallationClass, Instrument,
+    Intensity, IntensityPeriod, Measure, Movement, PledgeParties, PledgeState, PositionPart,
+    Posting, StatementFigures,
+};
 use registry_client::proof::merkle::{leaf_hash, root_of};
-use registry_client::proof::{Certificate, Checkpoint, KeyKind, NamedKey, Policy, PublicKey, SecretKey, SignedCheckpoint};
+use registry_client::proof::{
+    Certificate, Checkpoint, KeyKind, NamedKey, Policy, PublicKey, SecretKey, SignedCheckpoint,
+};
 use registry_command_context::node_signed::COMPLIANCE_DOCUMENT_BEGIN;
 use registry_presentation::language::{self, Language};
 use registry_presentation::output::{self, Record};

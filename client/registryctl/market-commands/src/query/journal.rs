@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use registry_client::hex;
 use registry_audit::export;
+use registry_client::hex;
 use registry_client::proto::GetJournalRequest;
 use registry_command_context::files;
 use registry_command_context::global::Global;

@@ -3,13 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use registry_pki as pki;
-use registry_pki::Certificates;
 use registry_client::{Identity, key_file, pem};
 use registry_command_context::context::{Settings, Source, command, whoami};
 use registry_command_context::global::Global;
 use registry_command_context::identities::{self, NEXT_SIGNING_KEY, SIGNING_KEY};
 use registry_command_context::passphrase;
+use registry_pki as pki;
+use registry_pki::Certificates;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_support::application::Returned;

@@ -4,9 +4,12 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::Args;
-use registry_market_files::sample::{DEFAULT_FIRM_COUNT, DEFAULT_INSTRUMENT, HeldPlan, Population, PublishedDay, fund_day, read_published_days_with};
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{files, notes};
+use registry_market_files::sample::{
+    DEFAULT_FIRM_COUNT, DEFAULT_INSTRUMENT, HeldPlan, Population, PublishedDay, fund_day,
+    read_published_days_with,
+};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_support::date::Day;

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result};
 use clap::Args;
 use registry_client::amount::{format_fen, parse_fen};
-use registry_market_files::sample::{DEFAULT_INSTRUMENT, Population};
-use registry_market_files::load::{LoadOptions, load_population, renumber_day};
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{files, progress};
+use registry_market_files::load::{LoadOptions, load_population, renumber_day};
+use registry_market_files::sample::{DEFAULT_INSTRUMENT, Population};
 use registry_presentation::output::{Page, Record};
 
 use super::sample_banks;

@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use registry_client::NodeStatus;
+use registry_client::proto::GetStatusReply;
+use registry_cluster::comparable;
 use registry_cluster::health::Ailment;
 pub(crate) use registry_cluster::health::Health;
-use registry_client::proto::GetStatusReply;
-use registry_client::NodeStatus;
-use registry_cluster::comparable;
 use registry_presentation::sentence;
 
 /// Returns the value of a node's field `health`.

@@ -11,9 +11,11 @@ use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
-use registry_cluster::health::{observe, Ailment, Observation};
-use registry_client::proto::{BootstrapRequest, GetStatusReply, MemberStatus, NodeRecord, Restoration, Topology};
+use registry_client::proto::{
+    BootstrapRequest, GetStatusReply, MemberStatus, NodeRecord, Restoration, Topology,
+};
 use registry_client::{ClientError, NodeStatus, OperatorClient, hex};
+use registry_cluster::health::{Ailment, Observation};
 use registry_cluster::is_superseded;
 use registry_command_context::exit;
 use registry_command_context::global::Global;
@@ -239,7 +241,7 @@ pub async fn status(operator: &OperatorClient, at_index: Option<u64>) -> Result<
 
 /// Observes the cluster, and fails if no node responds.
 pub async fn observe(operator: &OperatorClient, at_index: Option<u64>) -> Result<Observation> {
-    let observation = observe(&operator, at_index).await;
+    let observation = registry_cluster::health::observe(operator, at_index).await;
     error_if_all_unreachable(&observation.nodes).map_or(Ok(observation), Err)
 }
 
@@ -440,8 +442,8 @@ fn silent(record: Record, error: &ClientError, member: Option<&MemberStatus>) ->
 
 #[cfg(test)]
 mod tests {
-    use registry_cluster::common_log_index;
     use registry_client::proto::Alarm;
+    use registry_cluster::common_log_index;
 
     use super::*;
     use registry_presentation::language;

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
-use registry_cluster::health::{Sickness, fitness};
 use registry_client::proto::{self, NodeRecord};
+use registry_cluster::health::{Sickness, fitness};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;

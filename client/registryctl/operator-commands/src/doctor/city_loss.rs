@@ -4,8 +4,8 @@
 use std::path::Path;
 
 use anyhow::{Result, ensure};
-use registry_cluster::health::Ailment;
 use registry_client::proto::{Topology, VoterSet};
+use registry_cluster::health::Ailment;
 use registry_presentation::language::worded;
 use registry_presentation::output::Record;
 use registry_presentation::{say, sentence};

@@ -1,8 +1,8 @@
 //! Checks whether the cluster serves, and reports each node's own findings and alarms.
 
+use registry_client::proto::{Alarm, GetStatusReply};
 use registry_cluster::health::{Sickness, fitness};
 use registry_cluster::is_superseded;
-use registry_client::proto::{Alarm, GetStatusReply};
 use registry_command_context::operations::is_not_authorised;
 use registry_presentation::language::messages;
 use registry_presentation::output::Record;

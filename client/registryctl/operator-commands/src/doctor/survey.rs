@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use futures::future::join_all;
-use registry_cluster::health::Observation;
 use registry_client::proto::{DiagnoseReply, DiagnoseRequest, GetStatusReply, PeerLink, Topology};
 use registry_client::signed::PeerAuthority;
 use registry_client::{ClientError, NodeStatus, OperatorClient};
 use registry_cluster::comparable;
+use registry_cluster::health::Observation;
 
 use crate::cluster::health::Health;
 use crate::cluster::observe;

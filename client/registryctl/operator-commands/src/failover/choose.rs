@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
-use registry_cluster::recovery::{choose_ledger, ChoiceError};
+use registry_cluster::recovery::{ChoiceError, choose_ledger};
 use registry_command_context::confirmation;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};

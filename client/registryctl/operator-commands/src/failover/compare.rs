@@ -8,7 +8,9 @@ use registry_client::ClientError;
 use registry_client::actor::is_node;
 use registry_client::proto::Event;
 use registry_client::proto::event::What;
-use registry_cluster::recovery::{compare_ledgers, bookings_of_branch, Bookings, Branch, Comparison, SplitError};
+use registry_cluster::recovery::{
+    Bookings, Branch, Comparison, SplitError, bookings_of_branch, compare_ledgers,
+};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::{language, say, sentence, views};

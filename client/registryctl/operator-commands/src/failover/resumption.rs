@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail};
 use futures::future::join_all;
 use registry_client::proto::{GetStatusReply, RecoveryPlan, SignedDocument};
-use registry_cluster::recovery::Survey;
 use registry_client::{OperatorClient, hex};
+use registry_cluster::recovery::Survey;
 use registry_presentation::say;
 
 /// Timeout for the first survivor to resume service.

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use registry_cluster::health::observe;
-use registry_cluster::preflight::{Check, Planned};
 use registry_client::proto::{HandOverReply, PreferCityRequest};
 use registry_client::{ClientError, OperatorClient};
+use registry_cluster::health::observe;
+use registry_cluster::preflight::{Check, Planned};
 use registry_command_context::exit;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};

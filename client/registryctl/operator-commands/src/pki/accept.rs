@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
-use registry_pki as pki;
-use registry_pki::{Applicant, AuthorityOf, Certificates};
 use registry_command_context::context::{Contexts, Settings, command};
 use registry_command_context::global::Global;
+use registry_pki as pki;
+use registry_pki::{Applicant, AuthorityOf, Certificates};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_support::errors::{Place, Usage};

@@ -5,9 +5,9 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use registry_pki::{Applicant, AuthorityOf};
 use registry_client::{folder, key_file, pem};
 use registry_command_context::context::Contexts;
+use registry_pki::{Applicant, AuthorityOf};
 use registry_presentation::say;
 
 /// The key that all nodes share for signing log checkpoints.

@@ -23,9 +23,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand, ValueEnum};
+use registry_command_context::global::Global;
 use registry_pki as pki;
 use registry_pki::{AuthorityOf, Layout, Renewal, Role};
-use registry_command_context::global::Global;
 use registry_presentation::language::titled;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;

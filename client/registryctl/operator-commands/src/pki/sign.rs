@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::{ArgGroup, Args};
-use registry_pki as pki;
-use registry_pki::{Applicant, AuthorityOf, Certificates, Layout};
 use registry_client::proto::ListPersonsRequest;
 use registry_command_context::context::Source;
 use registry_command_context::global::Global;
 use registry_notifier::Contact;
+use registry_pki as pki;
+use registry_pki::{Applicant, AuthorityOf, Certificates, Layout};
 use registry_presentation::language::worded;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;

@@ -8,9 +8,11 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{Day, DayState, ListDaysRequest, ParameterChange, ParameterName};
-use registry_market_files::sample::{DEFAULT_INSTRUMENT, DayFigures, DayTrade, PublishedDay, SessionPrices};
 use registry_client::{ReadClient, TwoOfficers};
 use registry_command_context::files;
+use registry_market_files::sample::{
+    DEFAULT_INSTRUMENT, DayFigures, DayTrade, PublishedDay, SessionPrices,
+};
 use registry_presentation::say;
 use time::macros::format_description;
 use time::{Date, Weekday};

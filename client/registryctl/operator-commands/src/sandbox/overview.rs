@@ -4,10 +4,12 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use registry_client::amount::parse_fen;
-use registry_pki::Role;
-use registry_client::proto::{Account, Bank, Instrument, ListAccountsRequest, ListBanksRequest, ListInstrumentsRequest};
-use registry_market_files::sample::DEFAULT_INSTRUMENT;
+use registry_client::proto::{
+    Account, Bank, Instrument, ListAccountsRequest, ListBanksRequest, ListInstrumentsRequest,
+};
 use registry_client::{Identity, ReadClient, SERVER_NAME};
+use registry_market_files::sample::DEFAULT_INSTRUMENT;
+use registry_pki::Role;
 use registry_presentation::language::titled;
 use registry_presentation::output::{self, Page, Record};
 use registry_presentation::say;

@@ -1,9 +1,12 @@
 //! The sandbox's participants, and clients that act for them.
 
 use anyhow::Result;
-use registry_pki::{Layout, Role};
+use registry_client::{
+    BankClient, Cluster, Connector, ExchangeClient, FirmClient, Identity, OperatorClient,
+    RegistryClient, TwoOfficers,
+};
 use registry_market_files::sample::SETTLEMENT_BANKS;
-use registry_client::{BankClient, Cluster, Connector, ExchangeClient, FirmClient, Identity, OperatorClient, RegistryClient, TwoOfficers};
+use registry_pki::{Layout, Role};
 
 use super::folder::{Folder, PKI, Settings};
 

@@ -5,11 +5,14 @@ use registry_client::amount::format_fen;
 use registry_client::proof::draft_policy;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
-use registry_client::proto::{AccountLimits, DailyLimits, GetStatusReply, Issuance, PledgeRequest, PledgeTerms, PolicyChange, Position, ProposePledgeRequest, RegisterInstrumentRequest, RequestWithdrawalRequest};
-use registry_market_files::sample::{DEFAULT_INSTRUMENT, POPULATION_COLUMNS, Population};
+use registry_client::proto::{
+    AccountLimits, DailyLimits, GetStatusReply, Issuance, PledgeRequest, PledgeTerms, PolicyChange,
+    Position, ProposePledgeRequest, RegisterInstrumentRequest, RequestWithdrawalRequest,
+};
 use registry_client::workflow::{DayPlan, settle_day};
-use registry_market_files::load::{LoadOptions, load_population, wire_day_trade};
 use registry_client::{TwoOfficers, hex};
+use registry_market_files::load::{LoadOptions, load_population, wire_day_trade};
+use registry_market_files::sample::{DEFAULT_INSTRUMENT, POPULATION_COLUMNS, Population};
 use sha2::{Digest as _, Sha256};
 use time::{Date, Duration};
 

@@ -127,7 +127,7 @@ mod tests {
     #[test]
     fn the_audit_names_kinds_as_events_do() {
         let events = include_str!("../../../../../proto/registry/v1/event.proto");
-        for kind in registry_audit::What::NAMES {
+        for kind in registry_audit::EventKind::NAMES {
             let name = format!(" {} = ", kind_name(kind));
             assert!(events.contains(&name), "{name} is the audit's only");
         }

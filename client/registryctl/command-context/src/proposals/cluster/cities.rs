@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use registry_client::ClientError;
-use registry_cluster::health::{observe, Health, most_specific_error};
-use registry_cluster::preflight::Planned;
 use registry_client::proto::Topology;
+use registry_cluster::health::{Health, most_specific_error, observe};
+use registry_cluster::preflight::Planned;
 use registry_presentation::sentence;
 
 use super::Lookup;

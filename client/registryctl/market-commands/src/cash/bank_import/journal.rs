@@ -15,7 +15,10 @@ use registry_bank_statements::statement::Entry;
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
-use registry_client::proto::{CashPot, Consistency, Event, EventFilter, FindPaymentsRequest, ListEventsRequest, ManualPayment, event_filter};
+use registry_client::proto::{
+    CashPot, Consistency, Event, EventFilter, FindPaymentsRequest, ListEventsRequest,
+    ManualPayment, event_filter,
+};
 use registry_client::{BEIJING, ClientError, ReadClient};
 use time::macros::format_description;
 use time::{Date, Duration, OffsetDateTime};

@@ -1,9 +1,9 @@
 //! A file is genuine as it was saved and as mail leaves it, and in no other form.
 
-use registry_pki as pki;
 use registry_client::proto::{MovedTonnes, Obligation, SignedDocument};
 use registry_client::signed::{SignedError, StatementError};
 use registry_command_context::exit;
+use registry_pki as pki;
 use registry_presentation::language::{self, Language};
 use registry_support::clock::now_ms;
 use rustls::SignatureScheme;

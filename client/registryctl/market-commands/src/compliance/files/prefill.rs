@@ -3,10 +3,13 @@
 use std::collections::HashMap;
 
 use anyhow::{Result, bail};
-use registry_market_files::emissions::yearly_figures;
-use registry_client::proto::{Consistency, Emitter, FirmRow, ForecastBasis, ListComplianceRequest, ListDeclarationsRequest, ListFirmsRequest, Surrender, SurrenderState};
+use registry_client::proto::{
+    Consistency, Emitter, FirmRow, ForecastBasis, ListComplianceRequest, ListDeclarationsRequest,
+    ListFirmsRequest, Surrender, SurrenderState,
+};
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
+use registry_market_files::emissions::yearly_figures;
 use registry_presentation::say;
 use registry_support::errors::Usage;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io::Read;
 
 use registry_client::proto::{Activity, FirmRow, Installation, VerifiedFigures};
-use registry_market_files::sample::credit_code;
 use registry_client::unhex;
+use registry_market_files::sample::credit_code;
 use registry_presentation::say;
 use registry_tables::{Fault, Options, Problem, Row, Table};
 use unicode_normalization::UnicodeNormalization as _;

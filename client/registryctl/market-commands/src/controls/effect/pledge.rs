@@ -56,7 +56,8 @@ impl EffectLookup<'_> {
 
     pub(super) async fn activation(&self, pledge_id: u64) -> Effects {
         let consistency = self.global.consistency();
-        let reply = self.reads.verify_pledge(VerifyPledgeRequest { pledge_id, consistency }).await?;
+        let reply =
+            self.reads.verify_pledge(VerifyPledgeRequest { pledge_id, consistency }).await?;
         let twins = self.with_same_contract(&reply.pledge.clone().unwrap_or_default()).await?;
         let Pledged { tonnes, bank, principal_yuan, .. } = Pledged::of(reply);
         let effect = sentence!(

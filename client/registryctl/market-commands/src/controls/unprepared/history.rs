@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use registry_audit::{CashPot, Event, ParameterName, Posting, EventKind as What};
+use registry_audit::{CashPot, Event, EventKind as What, ParameterName, Posting};
 use registry_client::BEIJING;
 use time::OffsetDateTime;
 

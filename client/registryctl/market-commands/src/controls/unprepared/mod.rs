@@ -11,10 +11,13 @@ mod tests;
 
 use anyhow::Result;
 use clap::Args;
+use registry_audit::Event;
 use registry_client::ReadClient;
 use registry_client::amount::{parse_fen, parse_signed_fen};
-use registry_audit::Event;
-use registry_client::proto::{Account, AccountKind, GetJournalRequest, GetOverviewRequest, GetReconciliationRequest, ListPledgesRequest, PledgeStatus, Reconciliation};
+use registry_client::proto::{
+    Account, AccountKind, GetJournalRequest, GetOverviewRequest, GetReconciliationRequest,
+    ListPledgesRequest, PledgeStatus, Reconciliation,
+};
 use registry_command_context::exit;
 use registry_command_context::global::Global;
 use registry_command_context::operations::is_not_authorised;

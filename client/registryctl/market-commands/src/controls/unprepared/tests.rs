@@ -1,6 +1,6 @@
 //! The findings that depend on events which today's rules no longer produce.
 
-use registry_audit::{CashPot, Date, Posting, EventKind as What};
+use registry_audit::{CashPot, Date, EventKind as What, Posting};
 
 use super::*;
 

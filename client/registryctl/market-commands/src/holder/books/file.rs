@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, HashMap};
 use std::io::Read;
 
 use registry_client::amount::{format_fen, parse_fen};
-use registry_client::proto::{AccountKind, CarriedSteps, OpeningBooks, OpeningCash, OpeningHolding};
+use registry_client::proto::{
+    AccountKind, CarriedSteps, OpeningBooks, OpeningCash, OpeningHolding,
+};
 use registry_market_files::sample::credit_code;
 use registry_presentation::say;
 use registry_tables::{Column, Fault, Holds, Options, Problem, Row, Table};

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use anyhow::{Context as _, Result};
-use registry_client::{PeriodStatement, BEIJING};
+use registry_client::{BEIJING, PeriodStatement};
 use registry_presentation::language::say;
 use registry_presentation::output::{Record, title};
 use registry_presentation::say;

@@ -3,10 +3,10 @@ mod test_signer;
 
 use std::fs;
 
-use registry_pki as pki;
 use registry_command_context::exit;
 use registry_drill::drills::Drill;
 use registry_drill::signature::{KEY, Signature, report_sha256};
+use registry_pki as pki;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

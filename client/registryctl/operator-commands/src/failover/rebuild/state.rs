@@ -2,8 +2,8 @@
 
 use anyhow::{Context as _, Result, bail};
 use registry_client::OperatorClient;
-use registry_cluster::health::Observation;
 use registry_client::proto::{GetStatusReply, NodeRecord, Topology};
+use registry_cluster::health::Observation;
 use registry_presentation::say;
 use registry_support::errors::Usage;
 
