@@ -57,6 +57,7 @@ fn for_message(id: &str) -> Option<&'static str> {
             "nothing was searched; the firm allows a search with `consent give --search`, and no other scope does"
         }
         "pledge.no_consent_to_withdraw" => "find the bank with `search-consent list`",
+        "pledge.early_default_pending" => "wait until the registry has decided the request",
         "pledge.certificate_private" => "ask the firm or its lender for the certificate",
         "pledge.pledge_private" => {
             "ask the firm for its consent with `search-consent give`; a code from `pledge code` works only with `pledge verify --code`"
@@ -293,7 +294,8 @@ pub(crate) fn for_reason(
              and --chunk-trades as before, or continue after the last chunk that `day show` \
              shows"
         }
-        "TRADE_CONFLICT" | "TRADE_DUPLICATE" => "trade numbers are unique per day; check the file",
+        "TRADE_CONFLICT" => "trade numbers are unique per day; check the file",
+        "TRADE_DUPLICATE" => "do not renumber this trade: it was already sent, or is listed twice",
         "TICK" | "PRICE_LIMIT" | "TRADE_SIZE" | "SELF_TRADE" | "TRADE_TIME" => {
             "the trade breaks a market rule; the exchange must correct it"
         }

@@ -43,7 +43,8 @@ pub enum ConsentCommand {
     },
     /// List the firms' consents to banks (registry, auditor, firm, bank).
     ///
-    /// All three scopes are listed. Consents that a firm has ended are not listed.
+    /// The table has all three scopes, and CSV has only the scope compliance. Consents that a firm has
+    /// ended are not listed.
     List(List),
     /// Show a consenting firm's yearly emissions and shortfall (bank).
     Show(Show),
@@ -254,7 +255,7 @@ impl List {
         for list in &mut lists {
             list.retain(|it| next.is_none_or(|last| it.account_id <= last));
         }
-        let rows = |first: usize| {
+        let rows = |first: usize| -> Vec<Record> {
             let scoped = ["compliance", "intensity", "search"].into_iter().zip(&lists).skip(first);
             let rows = scoped.flat_map(|(scope, list)| {
                 let row = move |it| {
@@ -265,10 +266,11 @@ impl List {
             rows.collect()
         };
         let ended = |page| paged(page, next.unwrap_or_default(), compliance.stamp);
-        // Programs take every item of `consents` for a consent to compliance figures.
+        // Programs take every item of `consents`, and every CSV row, for a consent to compliance figures.
+        let others: Vec<_> = rows(1).into_iter().map(Record::into_json).collect();
         let page = Page::default().list("consents", &lists[0], compliance::view::consent);
-        let readable = ended(Page::default().many("consents", rows(0)));
-        Ok(ended(page.many("other_consents", rows(1))).shown_as(readable))
+        let page = page.one(Record::default().with_detail("other_consents", others));
+        Ok(ended(page).shown_as(ended(Page::default().many("consents", rows(0)))))
     }
 
     pub(crate) async fn request(

@@ -56,7 +56,7 @@ pub(crate) fn substitute_lines(warning_price: &str, disposal_price: &str) -> Vec
 pub(crate) fn substitution(pledge: &Pledge) -> Vec<String> {
     let offered = pledge.substitution.as_ref().and_then(|it| it.terms.as_ref());
     let Some((offered, terms)) = offered.zip(pledge.terms.as_ref()) else { return Vec::new() };
-    let now = sentence!("the warning line is now {} yuan", terms.warning_price_yuan);
+    let now = sentence!("the current warning line is {} yuan", terms.warning_price_yuan);
     [vec![now], substitute_lines(&offered.warning_price_yuan, &offered.disposal_price_yuan)]
         .concat()
 }

@@ -132,7 +132,8 @@ pub enum PledgeCommand {
     /// Pay towards the bank's claim after a default (firm).
     ///
     /// The payment is made from the account's money at that bank. Once the claim is paid in full,
-    /// the collateral is released, even if the pledge is being enforced.
+    /// the collateral is released, even if the pledge is being enforced. Each run is a new payment,
+    /// even with the same version, so check the debt with `pledge verify` before you repeat it.
     Pay(party::Pay),
     /// Propose to allow the sale of a defaulted pledge's collateral (registry).
     ///
@@ -213,8 +214,8 @@ pub struct PledgeVersion {
     /// Number of the pledge, as `pledge list` shows it.
     #[arg(long)]
     pledge: u64,
-    /// Version of the pledge that you reviewed, as `pledge verify` shows it. The command is
-    /// rejected if the pledge has changed since.
+    /// Version of the pledge that you reviewed, as `pledge verify` shows it. Most commands are
+    /// rejected if the pledge has changed since, but not a payment, a default or an enforcement.
     #[arg(long)]
     version: u32,
 }

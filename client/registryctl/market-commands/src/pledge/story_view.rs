@@ -146,6 +146,12 @@ fn sentence(what: &What) -> String {
 fn of_amendment(what: &What) -> Option<String> {
     let document = |of: &Option<Amendment>| of.clone().unwrap_or_default().document;
     Some(match what {
+        What::AmendmentProposed(of) if of.amendment.iter().any(|it| !it.claim_yuan.is_empty()) => {
+            say!(
+                "asked for an early default, which officers must confirm ({})",
+                document(&of.amendment)
+            )
+        }
         What::AmendmentProposed(of) => {
             say!("agreed to an amendment, which is not in effect yet ({})", document(&of.amendment))
         }

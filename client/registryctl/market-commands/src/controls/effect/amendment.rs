@@ -34,7 +34,9 @@ impl EffectLookup<'_> {
 
     pub(super) async fn pending_amendment(&self, pledge_id: u64) -> Effects {
         let request = VerifyPledgeRequest { pledge_id, consistency: self.global.consistency() };
-        let pledge = self.reads.verify_pledge(request).await?.pledge.unwrap_or_default();
+        let reply = self.reads.verify_pledge(request).await?;
+        let (pledge, risks) =
+            (reply.pledge.unwrap_or_default(), reply.value.and_then(|it| it.risks));
         let Some(pending) = &pledge.amendment else {
             return Ok(vec![sentence!(
                 "the approval will be rejected, because pledge {pledge_id} has no pending amendment"
@@ -44,6 +46,7 @@ impl EffectLookup<'_> {
         Ok([
             self.security(pledge_id).await?,
             Vec::from_iter(loan_view::court_freeze(&pledge)),
+            risks.iter().flat_map(loan_view::risks).collect(),
             document,
             loan_view::changes(pending),
             Vec::from_iter(loan_view::low_claim(&pledge)),

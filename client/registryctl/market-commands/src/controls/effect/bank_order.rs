@@ -98,7 +98,7 @@ impl EffectLookup<'_> {
         let request = VerifyPledgeRequest { pledge_id, consistency: self.global.consistency() };
         let pledge = self.reads.verify_pledge(request).await?.pledge.unwrap_or_default();
         if let Some(offer) = pledge.substitution.as_ref().and_then(|it| it.terms.as_ref()) {
-            let (quantity, instrument) = (offer.quantity_tco2e, &offer.instrument);
+            let (quantity, instrument) = (grouped(offer.quantity_tco2e), &offer.instrument);
             effects.push(sentence!("{quantity} t of {instrument} replace that collateral"));
         }
         effects.extend(loan_view::substitution(&pledge));

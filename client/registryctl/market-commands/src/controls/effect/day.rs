@@ -1,8 +1,9 @@
 //! The effects of proposals about a settlement day and its trades.
 
+use registry_client::proto::event::What;
 use registry_client::proto::{
-    Day, DayState, GetDayRequest, GetTradeHistoryRequest, ListTradesRequest, ReserveUse, Trade,
-    TradeCorrection, TradeReversal, TradeStatus,
+    Day, DayState, GetDayRequest, GetTradeHistoryRequest, ListEventsRequest, ListTradesRequest,
+    ReserveUse, Trade, TradeCorrection, TradeReversal, TradeStatus,
 };
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
@@ -58,11 +59,17 @@ impl EffectLookup<'_> {
         let seller = named(&self.account(trade.seller_account).await?);
         let (quantity, instrument, price) =
             (trade.quantity_tco2e, trade.instrument, trade.price_yuan);
-        Ok(vec![sentence!(
+        let mut effects = vec![sentence!(
             "{buyer} returns {quantity} t of {instrument} to {seller}, and is refunded {price} yuan \
              a tonne; any loan for this trade is repaid first"
-        ),
-        "if the trade sold collateral, the lender returns its share, and the pledge and its debt are restored".to_owned()])
+        )];
+        if let Some(pledge) = sold_pledge(&self.reads, &order.date, order.trade_number).await? {
+            effects.push(sentence!(
+                "the trade sold collateral of pledge {pledge}, so the lender returns its share, the \
+                 pledge and its debt are restored, and a pending amendment or early default ends"
+            ));
+        }
+        Ok(effects)
     }
 
     pub(super) async fn trade_correction(&self, order: &TradeCorrection) -> Effects {
@@ -88,6 +95,27 @@ impl EffectLookup<'_> {
 fn state_name(state: DayState) -> String {
     let name = state.as_str_name();
     language::in_result(name).map_or_else(|| word(name, "DAY_STATE_"), str::to_owned)
+}
+
+/// Returns the pledge whose collateral a trade sold. That sale is the event before the trade's own.
+async fn sold_pledge(
+    reads: &ReadClient,
+    date: &str,
+    trade_number: u64,
+) -> Result<Option<u64>, ClientError> {
+    let request =
+        GetTradeHistoryRequest { date: date.to_owned(), trade_number, ..Default::default() };
+    let steps = match reads.get_trade_history(request).await {
+        // A trade that a correction added has no history.
+        Err(error) if error.is_rejected_with("UNKNOWN_TRADE") => return Ok(None),
+        history => history?.steps,
+    };
+    let after_event = steps.first().map_or(0, |step| step.event.saturating_sub(2));
+    let request = ListEventsRequest { after_event, page_size: 1, ..Default::default() };
+    Ok(match reads.list_events(request).await?.events.pop().and_then(|event| event.what) {
+        Some(What::PledgedSold(sale)) => sale.pledge.map(|it| it.pledge_id),
+        _ => None,
+    })
 }
 
 /// Returns the trade that is settled under a number, after all corrections and reversals.

@@ -7,6 +7,7 @@ use registry_command_context::global::Global;
 use registry_command_context::proposals::display::Effects;
 use registry_presentation::sentence;
 use registry_presentation::words::grouped;
+use registry_support::text::narrow;
 
 use super::EffectLookup;
 
@@ -81,7 +82,11 @@ impl EffectLookup<'_> {
             consistency: self.global.consistency(),
             ..Default::default()
         };
-        let contract = |of: &Pledge| of.terms.as_ref().map(|it| it.contract.clone());
+        // Case, spaces and character width do not make another contract.
+        let contract = |of: &Pledge| -> String {
+            let letters = of.terms.iter().flat_map(|it| it.contract.chars()).map(narrow);
+            letters.filter(|it| !it.is_whitespace()).flat_map(char::to_lowercase).collect()
+        };
         let open = self.reads.list_pledges(request).await?.pledges.into_iter();
         let same = open.filter_map(|it| it.pledge).filter(|it| contract(it) == contract(pledge));
         Ok(same.map(|it| it.pledge_id).filter(|id| *id != pledge.pledge_id).collect())
