@@ -192,9 +192,9 @@ topic! { parameters:
 
 topic! { pledge_search:
     a_firm_sees_who_searched
-    a_report_has_the_firms_own_deadline
     a_part_of_a_name_selects_no_firm
     a_private_pledge_needs_a_consent_or_a_code
+    a_report_has_the_firms_own_deadline
     a_report_shows_pledges_to_other_banks
     an_ended_consent_is_explained
     no_consent_includes_another
@@ -208,9 +208,6 @@ topic! { pledges:
     a_pledge_is_found_by_its_filing_reference
     a_pledge_is_recognised_from_offer_to_release
     a_province_gives_no_collateral
-    an_agreed_sale_waits_for_an_early_default
-    releasable_collateral_leaves_no_shortfall
-    officers_see_a_repeated_contract
     a_reversed_agreed_sale_restores_a_secured_debt
     a_slip_frees_no_collateral
     a_wrong_offer_changes_nothing
@@ -218,11 +215,14 @@ topic! { pledges:
     a_wrong_repayment_is_corrected
     a_wrong_sale_of_collateral_changes_nothing
     a_wrong_step_of_a_party_changes_nothing
+    an_agreed_sale_waits_for_an_early_default
     an_enforcement_ends_by_payment_or_by_release
     an_expired_amendment_leaves_its_pledge
     an_offer_outlives_a_close_that_still_covers_it
     more_collateral_cures_a_margin_call
+    officers_see_a_repeated_contract
     proceeds_are_no_repayment
+    releasable_collateral_leaves_no_shortfall
     the_margin_call_follows_the_debt
     two_staff_members_decide_for_a_bank
 }

@@ -115,7 +115,8 @@ pub(super) fn notes(pledge: &Pledge, value: Option<&PledgeValue>) -> Vec<String>
 pub(crate) fn agreed_sale(pledge: &Pledge) -> Option<String> {
     let (id, tonnes) = (pledge.pledge_id, grouped(pledge.sale_tco2e));
     let (yuan, time) = (&pledge.sale_lowest_price_yuan, moment(pledge.sale_expires_at_ms));
-    (pledge.sale_tco2e > 0).then(|| {
+    let is_contested = pledge.amendment.iter().any(|it| !it.claim_yuan.is_empty());
+    (pledge.sale_tco2e > 0 && !is_contested).then(|| {
         sentence!(
             "the exchange may sell {tonnes} t of pledge {id} at {yuan} yuan or more until {time}"
         )
