@@ -57,7 +57,7 @@ function worded(kind, content) {
   if (kind === 'allocated') return { ...content, kind: named(content.kind, 'ALLOCATION_KIND_') };
   if (kind === 'account_restricted') return { ...content, scope: named(content.scope, 'RESTRICTION_SCOPE_') };
   if (kind === 'auction_announced') return { auction_number: content.auction_number, ...content.notice, side: named(content.notice.side, 'AUCTION_SIDE_') };
-  if (kind === 'amendment_proposed') return { ...content, awaits: named(content.awaits, 'LOAN_PARTY_') };
+  if (kind === 'amendment_proposed') return { ...content, amendment_awaits: named(content.amendment_awaits, 'LOAN_PARTY_') };
   if (kind === 'earlier_totals_set') return earlierTotals(content.totals);
   if (kind === 'offset_instructed') return { ...content, kind: named(content.kind, 'OFFSET_INSTRUCTION_KIND_') };
   if (kind === 'offset_received') {
