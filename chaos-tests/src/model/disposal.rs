@@ -2,7 +2,7 @@
 
 use registry_ledger::journal::CashControl;
 use registry_ledger::{
-    BankId, Date, DayState, Fen, PledgeId, PledgeState, Reason, Receipt, Reversible, Trade,
+    BankId, Date, Fen, PledgeId, PledgeState, Reason, Receipt, Reversible, Trade,
 };
 
 use super::day::amount;
@@ -16,10 +16,11 @@ impl Model {
     /// One trade takes its tonnes from the pledge; refused, it takes none.
     pub(super) fn sell_pledged(&mut self, id: PledgeId, date: Date, trade: &Trade) -> Outcome {
         let contract = self.contract(id)?.clone();
-        if let Some(day) = self.days.get(&date).filter(|day| day.state == DayState::Open)
-            && day.before.known.contains_key(&trade.number)
-        {
-            self.check_trade(day, &day.before, trade, Sale::Enforced, "trade")?;
+        let mut deals = self.days.get(&date).into_iter().flat_map(|day| &day.deals);
+        if let Some(earlier) = deals.find(|it| it.trade.number == trade.number) {
+            let is_same = earlier.trade == *trade;
+            let reason = if is_same { Reason::TradeDuplicate } else { Reason::TradeConflict };
+            return refuse(reason, "trade.trade_number");
         }
         let is_agreed = contract.loan.sale.is_some_and(|(_, ends)| self.now < ends);
         if !is_agreed {

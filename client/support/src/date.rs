@@ -7,10 +7,23 @@ use std::str::FromStr;
 use registry_client::BEIJING;
 use registry_wording::text;
 use time::error::Parse;
+use time::format_description::BorrowedFormatItem;
+use time::macros::format_description;
 use time::{Date, OffsetDateTime};
 
 use crate::errors::Malformed;
 use crate::text::narrow;
+
+/// The ways to type a date. Unlike a date in a file, it must keep to one kind of separator.
+const FORMAT: &[BorrowedFormatItem<'_>] = format_description!(
+    version = 2,
+    "[year][first \
+     [-[month padding:none]-[day padding:none]]\
+     [/[month padding:none]/[day padding:none]]\
+     [.[month padding:none].[day padding:none]]\
+     [年[month padding:none]月[day padding:none][optional [[first [日][号]]]]]\
+     [[month][day]]]"
+);
 
 /// A date in the format that nodes read: `YYYY-MM-DD`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,9 +55,8 @@ fn read(text: &str, today: Date) -> Result<Day, Malformed> {
 
 /// Parses a numeric date. It must start with a four-digit year, which makes the order unambiguous.
 pub fn date(text: &str) -> Result<Date, String> {
-    let parsed = Date::parse(text, registry_tables::DATE_FORMAT);
-    match parsed {
-        Ok(date) if text.starts_with(|it: char| it.is_ascii_digit()) => Ok(date),
+    match Date::parse(text, FORMAT) {
+        Ok(date) if !text.starts_with('+') && date.year() >= 1900 => Ok(date),
         Err(Parse::TryFromParsed(_)) => Err(text!("the date {text} does not exist")),
         _ if text.chars().any(|letter| letter.is_ascii_digit()) => Err(text!(
             "{text} is ambiguous or not a date; write the year first, with four digits: \
@@ -133,6 +145,10 @@ mod tests {
             "07212021",
             "21072021",
             "210721",
+            "2021-07/21",
+            "2021年7-21",
+            "01021203",
+            "+2021-07-21",
             "-2021-07-21",
             "2021-13-01",
             "2021-07-21-1",

@@ -91,7 +91,8 @@ impl Model {
             contract.agreed_tonnes = contract.tonnes.min(contract.agreed_tonnes + removed);
             contract.state =
                 if contract.recognised() { contract.state } else { PledgeState::Active };
-            (contract.loan.pending, contract.loan.before_repayment) = (None, None);
+            contract.loan.pending.take_if(|it| it.amendment.early_default.is_none());
+            contract.loan.before_repayment = None;
             let shares = &mut contract.loan.sale_proceeds;
             let last = (0..shares.len()).rfind(|place| i128::from(shares[*place].0) == sale.share);
             shares.remove(last.expect("the sale was noted"));

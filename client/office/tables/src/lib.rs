@@ -61,7 +61,6 @@ pub use doubt::{Concern, Doubt};
 pub use export::{Margins, TextRow, first_rows, plain_amount, read_export};
 pub use fault::{Fault, Place, Problem};
 pub use lines::Lines;
-pub use moments::DATE_FORMAT;
 pub use note::Note;
 pub use numbers::looks_rounded;
 pub use row::Row;

@@ -17,7 +17,7 @@ use crate::fault::Problem;
 const BEIJING: UtcOffset = offset!(+8);
 /// The ways to write a date that begins with its year, such as `2021/7/21`, `20210721` and
 /// `2021年7月21日`.
-pub const DATE_FORMAT: &[BorrowedFormatItem<'_>] = format_description!(
+const DATE_FORMAT: &[BorrowedFormatItem<'_>] = format_description!(
     version = 2,
     "[year][first \
      [[first [-][/][.][年]][month padding:none][first [-][/][.][月]][day padding:none][optional [[first [日][号]]]]]\

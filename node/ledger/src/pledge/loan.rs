@@ -132,7 +132,9 @@ impl Pledge {
         pending.amendment.assignee.filter(|_| pending.awaits.follows_both_parties())
     }
 
-    pub(super) fn awaits_early_default(&self) -> bool {
+    /// Returns whether the lender has asked for an early default, which officers have yet to decide.
+    #[must_use]
+    pub fn awaits_early_default(&self) -> bool {
         self.loan.pending.as_ref().is_some_and(|it| it.amendment.early_default.is_some())
     }
 

@@ -35,11 +35,10 @@ impl Ledger {
         Ok(self.settle_checked(date, trade, checked, log_index))
     }
 
-    /// Rejects a single trade whose number an open day already has.
+    /// Rejects a single trade whose number its day already has, even if that day has ended.
     pub(crate) fn check_not_repeated(&self, date: Date, trade: &Trade) -> Result<(), Rejection> {
-        let day = self.day_for_trades(date).ok();
-        let earlier = day.and_then(|day| day.slot(day.place_of(trade.number)?));
-        earlier.map_or(Ok(()), |slot| check_number(trade, Some(&slot.trade), Place::Immediate))
+        let earlier = self.trade(date, trade.number);
+        earlier.map_or(Ok(()), |it| check_number(trade, Some(&it.trade), Place::Immediate))
     }
 
     /// Checks that a single trade can settle immediately. `from_pledge` is the part of its quantity

@@ -106,9 +106,8 @@ pub(in crate::services) fn is_lender(ledger: &Ledger, caller: &Caller, pledge: P
 }
 
 fn is_for_sale(ledger: &Ledger, pledge: &Pledge) -> bool {
-    let is_contested = pledge.loan.pending.iter().any(|it| it.amendment.early_default.is_some());
-    pledge.state == PledgeState::Enforcing
-        || (!is_contested && pledge.loan.sale.is_some_and(|(_, ends)| ledger.now() < ends))
+    let is_agreed = pledge.loan.sale.is_some_and(|(_, ends)| ledger.now() < ends);
+    pledge.state == PledgeState::Enforcing || (is_agreed && !pledge.awaits_early_default())
 }
 
 /// Returns the borrowers' risks that a party may see, by pledge.

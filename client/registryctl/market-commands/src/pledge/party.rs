@@ -4,13 +4,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
-use registry_client::ClientError;
 use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
-    AddToPledgeRequest, DeclareDefaultRequest, GetTradeHistoryRequest, OfferSubstitutionRequest,
+    AddToPledgeRequest, DeclareDefaultRequest, OfferSubstitutionRequest,
     PayClaimRequest, PledgeRequest, PledgeStatus, ReleasePledgeRequest, SellPledgedRequest,
-    SubstitutionTerms, TakeProceedsRequest, Trade, TradeStatus,
+    SubstitutionTerms, TakeProceedsRequest,
 };
 use registry_command_context::duration::{self, Period};
 use registry_command_context::global::Global;
@@ -20,7 +19,7 @@ use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
-use registry_support::errors::{Advice, Usage};
+use registry_support::errors::Usage;
 use sha2::{Digest as _, Sha256};
 
 use super::bank_order::show_or_propose;
@@ -333,30 +332,9 @@ impl Sell {
             trade: Some(files::single_trade(&self.trade, &self.date)?),
         };
         dry_run::end_with_trade(global, &self.trade, &self.date)?;
-        let trade = request.trade.clone();
-        let reply = match global.exchange()?.sell_pledged(request).await {
-            // The first sale has changed the pledge, so the rejection may name another cause.
-            Err(error @ ClientError::Rejected(_)) if self.is_booked(global, trade).await => {
-                let advice = "this sale was already settled, so do not send it again with another date or number";
-                return Err(anyhow::Error::from(error).context(Advice(advice.to_owned())));
-            }
-            reply => reply?,
-        };
+        let reply = global.exchange()?.sell_pledged(request).await?;
         let result = reply.result.as_ref().map(day::view::result).unwrap_or_default();
         Ok(Page::default().one(result).stamp(stamp(reply.stamp)))
-    }
-
-    /// Returns whether the day has delivered this very trade. A failed read counts as no.
-    async fn is_booked(&self, global: &Global, trade: Option<Trade>) -> bool {
-        let request = GetTradeHistoryRequest {
-            date: self.date.to_string(),
-            trade_number: trade.as_ref().map_or(0, |it| it.trade_number),
-            ..GetTradeHistoryRequest::default()
-        };
-        let read = async { anyhow::Ok(global.reads()?.get_trade_history(request).await?) };
-        let mut records =
-            read.await.unwrap_or_default().steps.into_iter().filter_map(|it| it.record);
-        records.any(|it| it.status() == TradeStatus::Delivered && it.trade == trade)
     }
 }
 
