@@ -2,6 +2,8 @@
 
 #[path = "build/methods.rs"]
 mod methods;
+#[path = "build/operations.rs"]
+mod operations;
 
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -11,6 +13,9 @@ use prost::Message as _;
 
 /// The interface of the CCER registry. No node serves it, so reflection omits it.
 const CCER_PROTO: &str = "ccer/v1/reductions.proto";
+
+/// Only the build reads these files, so they get no Rust types, and reflection omits them.
+const OPTION_PROTOS: [&str; 2] = ["storage/v1/operation.proto", "google/protobuf/descriptor.proto"];
 
 const PROTOS: &[&str] = &[
     "registry/v1/account.proto",
@@ -55,11 +60,17 @@ const PROTOS: &[&str] = &[
 ];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let descriptors = protox::compile(PROTOS, ["."])?;
+    let mut compiler = protox::Compiler::new(["."])?;
+    compiler.include_imports(true).include_source_info(true).open_files(PROTOS)?;
+    let mut descriptors = compiler.file_descriptor_set();
     // Folders are not named here, because their times differ in every clone. The compiler's built-in
     // imports have no file.
     for file in descriptors.file.iter().filter(|file| Path::new(file.name()).exists()) {
         println!("cargo:rerun-if-changed={}", file.name());
+    }
+    descriptors.file.retain(|file| !OPTION_PROTOS.contains(&file.name()));
+    for file in &mut descriptors.file {
+        file.dependency.retain(|name| !OPTION_PROTOS.contains(&name.as_str()));
     }
     let out = PathBuf::from(env::var("OUT_DIR")?);
     let mut served = descriptors.clone();
@@ -85,5 +96,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .boxed(".storage.v1.LogCommand.signature")
         .compile_fds(descriptors)?;
     fs::write(out.join("methods.rs"), methods::generate(&services.borrow()))?;
+    let declared = operations::generate(&compiler.descriptor_pool(), &services.borrow())?;
+    fs::write(out.join("operations.rs"), declared)?;
     Ok(())
 }

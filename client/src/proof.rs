@@ -16,6 +16,7 @@
 //! ```
 
 pub use registry_proof::*;
+use registry_proto::calls;
 use registry_proto::registry as proto;
 use registry_wording::text;
 
@@ -35,43 +36,22 @@ pub struct ProofClient {
 role_client!(ProofClient);
 
 impl ProofClient {
-    write_calls! { proof_service:
-        /// Records the current state of a pledge as an event that can be proved.
-        certify_pledge(proto::CertifyPledgeRequest) -> proto::CertifyReply;
-        /// Records a pledge's current state, its effective time and the issuing body as a provable
-        /// event.
-        issue_pledge_certificate(proto::CertifyPledgeRequest) -> proto::CertifyReply;
-        /// Records, as a provable event, that a firm has satisfied its surrender obligation for a
-        /// year.
-        certify_compliance(proto::CertifyComplianceRequest) -> proto::CertifyReply;
-        /// Records a voluntary cancellation as a provable event.
-        certify_cancellation(proto::CertifyCancellationRequest) -> proto::CertifyReply;
-        /// Records an approved surrender as a provable event.
-        certify_surrender(proto::CertifySurrenderRequest) -> proto::CertifyReply;
-        /// Records an account's statement for a period as a provable event.
-        certify_statement(proto::CertifyStatementRequest) -> proto::CertifyReply;
-        /// Records a firm's emission intensity in a period as a provable event. A bank needs the
-        /// firm's intensity consent.
-        certify_intensity(proto::CertifyIntensityRequest) -> proto::CertifyReply;
-        /// Records the verified change in intensity since a reduction measure as a provable event.
-        /// A bank needs the firm's intensity consent.
-        certify_measure(proto::CertifyMeasureRequest) -> proto::CertifyReply;
-    }
-    read_calls! { proof_service at Leader:
+    calls!(proof_service, write_calls);
+    read_calls! { at Leader:
         /// Returns an event's proof certificate, which proves that the latest log checkpoint
         /// includes the event.
-        get_proof(proto::GetProofRequest) -> proto::GetProofReply;
+        proof_service::get_proof(GetProofRequest) -> GetProofReply;
         /// Returns the latest log checkpoint.
-        get_checkpoint(proto::GetCheckpointRequest) -> proto::GetCheckpointReply;
+        proof_service::get_checkpoint(GetCheckpointRequest) -> GetCheckpointReply;
     }
-    read_calls! { proof_service:
+    read_calls! {
         /// Returns one tile, which is a fixed-size block of hashes from the journal's Merkle tree.
-        get_tile(proto::GetTileRequest) -> proto::GetTileReply;
+        proof_service::get_tile(GetTileRequest) -> GetTileReply;
         /// Returns all policies, oldest first. A policy lists the keys that must sign a log
         /// checkpoint.
-        list_policies(proto::ListPoliciesRequest) -> proto::ListPoliciesReply;
+        proof_service::list_policies(ListPoliciesRequest) -> ListPoliciesReply;
         /// Returns one page of participants' signing keys, and the roles that must sign.
-        list_signing_keys(proto::ListSigningKeysRequest) -> proto::ListSigningKeysReply;
+        proof_service::list_signing_keys(ListSigningKeysRequest) -> ListSigningKeysReply;
     }
 
     /// Fetches the proof certificate for the event that a `certify_*` call recorded.

@@ -51,7 +51,7 @@ fn path(service: &Service, method: &Method) -> String {
     format!("/{}.{}/{}", service.package, service.proto_name, method.proto_name)
 }
 
-fn is_unary(method: &Method) -> bool {
+pub(crate) fn is_unary(method: &Method) -> bool {
     !method.client_streaming && !method.server_streaming
 }
 

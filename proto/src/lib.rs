@@ -5,6 +5,7 @@
 //! - `storage.v1`: the content of the replicated log and of stored metadata.
 //! - `ccer.v1`: the bridge's calls to the registry of certified reductions.
 
+pub mod access;
 pub mod dispatch;
 pub mod unary;
 

@@ -1,6 +1,6 @@
 //! Calls of the bridge to the CCER registry.
 
-use registry_proto::registry as proto;
+use registry_proto::calls;
 
 use crate::roles::reads::ReadClient;
 use crate::transport::calls::{role_client, write_calls};
@@ -16,12 +16,5 @@ pub struct BridgeClient {
 role_client!(BridgeClient);
 
 impl BridgeClient {
-    write_calls! { offset_service:
-        /// Records one item (a quantity of offsets) that the CCER registry has frozen. Sending the
-        /// same item again returns the existing offset record.
-        receive_offset(proto::ReceiveOffsetRequest) -> proto::OffsetReply;
-        /// Records the CCER registry's response to an instruction. Repeating the same response
-        /// changes nothing.
-        answer_instruction(proto::AnswerInstructionRequest) -> proto::OffsetInstructionReply;
-    }
+    calls!(bridge, write_calls);
 }

@@ -2,53 +2,17 @@
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use registry_proto::registry::{
-    BeginFileRequest, ComplianceFile, ComplianceReportRow, Consistency, DiscardFileRequest,
-    FileReply, GetComplianceReportReply, GetComplianceReportRequest, GetFilePartReply,
-    GetFilePartRequest, GetFileReply, GetFileRequest, ListFilesReply, ListFilesRequest,
-    UploadFilePartRequest,
+    ComplianceFile, ComplianceReportRow, Consistency, GetComplianceReportRequest, GetFilePartReply,
+    GetFilePartRequest, ListFilesRequest,
 };
 
 use crate::error::ClientError;
-use crate::roles::province::ProvinceClient;
 use crate::roles::reads::ReadClient;
-use crate::roles::registry::RegistryClient;
-use crate::transport::calls::{read_calls, write_calls};
 
 /// The number of a file's parts that are requested concurrently.
 const CONCURRENT_PARTS: usize = 4;
 
-macro_rules! file_writes {
-    ($($client:ident),+) => {$(
-        impl $client {
-            write_calls! { compliance_file_service:
-                /// Begins a compliance file. If a file with the same header is unfinished, or was
-                /// applied without a refused row, this returns that file instead.
-                begin_file(BeginFileRequest) -> FileReply;
-                /// Stores a file's next rows, which have no effect before the file's approval.
-                upload_file_part(UploadFilePartRequest) -> FileReply;
-                /// Removes a file that has not been approved.
-                discard_file(DiscardFileRequest) -> FileReply;
-            }
-        }
-    )+};
-}
-
-file_writes!(ProvinceClient, RegistryClient);
-
 impl ReadClient {
-    read_calls! { compliance_file_service:
-        /// Returns a compliance file with its progress.
-        get_file(GetFileRequest) -> GetFileReply;
-        /// Returns one page of a province's compliance files, oldest first.
-        list_files(ListFilesRequest) -> ListFilesReply;
-        /// Returns the rows of one part of a compliance file. Each row has its result, or the
-        /// result that it would have now.
-        get_file_part(GetFilePartRequest) -> GetFilePartReply;
-        /// Returns one page of the firms' holdings, allocation, surrender and arrears at the end of
-        /// a date.
-        get_compliance_report(GetComplianceReportRequest) -> GetComplianceReportReply;
-    }
-
     /// Fetches all compliance files of a province, oldest first.
     ///
     /// # Errors

@@ -1,38 +1,13 @@
 //! Installations, monthly declarations, factors and forecasts.
 
 use registry_proto::registry::{
-    Declaration, DeclarationsReply, DeclareEmissionsRequest, Emitter, Forecast,
-    ListDeclarationsReply, ListDeclarationsRequest, ListEmittersReply, ListFactorsReply,
-    ListFactorsRequest, ListFirmsRequest, ListForecastsReply, PreviewDeclarationsRequest, Stamp,
+    Declaration, Emitter, Forecast, ListDeclarationsRequest, ListFirmsRequest, Stamp,
 };
 
 use crate::error::ClientError;
-use crate::roles::firm::FirmClient;
 use crate::roles::reads::ReadClient;
-use crate::transport::calls::{read_calls, write_calls};
-
-impl FirmClient {
-    write_calls! { emissions_service:
-        /// Records the firm's monthly declarations atomically. The registry refuses the request
-        /// unless the identity has a registered signing key.
-        declare_emissions(DeclareEmissionsRequest) -> DeclarationsReply, signed as DeclareEmissions;
-    }
-}
 
 impl ReadClient {
-    read_calls! { emissions_service:
-        /// Returns the declarations that a request would record, with their flags.
-        preview_declarations(PreviewDeclarationsRequest) -> DeclarationsReply;
-        /// Returns one page of a firm's declarations for a year, including corrected declarations.
-        list_declarations(ListDeclarationsRequest) -> ListDeclarationsReply;
-        /// Returns one page of firms, with their installations and deductions.
-        list_emitters(ListFirmsRequest) -> ListEmittersReply;
-        /// Returns the factors and benchmarks that apply to a year.
-        list_factors(ListFactorsRequest) -> ListFactorsReply;
-        /// Returns one page of firms' forecasts for a year.
-        list_forecasts(ListFirmsRequest) -> ListForecastsReply;
-    }
-
     /// Reads all pages of [`Self::list_declarations`]. The stamp is the first page's.
     ///
     /// # Errors

@@ -1,12 +1,9 @@
 //! The client of the exchange: a day's trades, its manifest, confirmation of clearing, and single
 //! trades.
 
+use registry_proto::calls;
 use registry_proto::registry::{
-    AmendTradeRequest, AnnounceAuctionReply, AnnounceAuctionRequest, ConfirmClearingRequest,
-    ControlReply, DayReply, DayRequest, DeliverDayReply, ProposeReply, ProposeRequest,
-    ReleaseReservationsRequest, ReservationReply, ReserveRequest, SellPledgedRequest,
-    SettleTradeReply, SettleTradeRequest, SubmitManifestRequest, SubmitTradesReply, Trade,
-    WithdrawRequest,
+    DeliverDayReply, SettleTradeReply, SettleTradeRequest, SubmitTradesReply, Trade,
 };
 
 use crate::error::ClientError;
@@ -27,36 +24,7 @@ pub struct ExchangeClient {
 role_client!(ExchangeClient);
 
 impl ExchangeClient {
-    write_calls! { settlement_service:
-        /// Submits the day's manifest, which closes the day's trade stream.
-        submit_manifest(SubmitManifestRequest) -> DayReply, signed as SubmitManifest;
-        /// Submits the clearing hash that the exchange computed from its own books.
-        confirm_clearing(ConfirmClearingRequest) -> DayReply;
-        /// Opens the next trading day, or returns the day if it already exists.
-        open_next_day(DayRequest) -> DayReply;
-        /// Replaces or voids one trade before the delivery begins.
-        amend_trade(AmendTradeRequest) -> DayReply;
-    }
-
-    write_calls! { control_service:
-        /// Proposes to impose or lift an exchange restriction on an account. A registry officer
-        /// must approve the proposal.
-        propose(ProposeRequest) -> ProposeReply;
-        /// Withdraws the exchange's own proposal.
-        withdraw(WithdrawRequest) -> ControlReply;
-    }
-
-    write_calls! { pledge_service:
-        /// Settles a sale of pledged allowances during enforcement.
-        sell_pledged(SellPledgedRequest) -> SettleTradeReply;
-    }
-
-    write_calls! { pre_trade_service:
-        /// Reserves an account's allowances or money for an order, until the day's delivery ends.
-        reserve(ReserveRequest) -> ReservationReply;
-        /// Releases reservations, for example when an order is cancelled.
-        release_reservations(ReleaseReservationsRequest) -> ReservationReply;
-    }
+    calls!(exchange, write_calls);
 
     /// Settles one trade immediately. Concurrent calls share one stream to the leader, so thousands
     /// of them are cheap.
@@ -105,12 +73,5 @@ impl ExchangeClient {
         on_results: impl FnMut(&DeliverDayReply),
     ) -> Result<DeliveryReport, ClientError> {
         Box::pin(deliver::deliver_day(&self.connector, date, after_sequence, on_results)).await
-    }
-}
-
-impl ExchangeClient {
-    write_calls! { auction_service:
-        /// Records an auction's notice, which must precede its trades.
-        announce_auction(AnnounceAuctionRequest) -> AnnounceAuctionReply;
     }
 }

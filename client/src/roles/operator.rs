@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use futures::future::{BoxFuture, join_all};
+use registry_proto::calls;
 use registry_proto::methods::cluster_service;
 use registry_proto::registry::cluster_service_client::ClusterServiceClient;
 use registry_proto::registry::{
-    AcceptTimeReply, AcceptTimeRequest, AdmitNodeRequest, BootstrapReply, BootstrapRequest,
-    ClusterReply, GetStatusReply, GetStatusRequest, HandOverReply, HandOverRequest,
-    MoveNodeRequest, PreferCityRequest, RetireNodeRequest, SeatNodeRequest,
+    AcceptTimeReply, AcceptTimeRequest, BootstrapReply, BootstrapRequest, ClusterReply,
+    GetStatusReply, GetStatusRequest, HandOverReply, HandOverRequest, MoveNodeRequest,
 };
 use registry_wording::text;
 use tonic::{Code, Status};
@@ -180,17 +180,7 @@ impl OperatorClient {
             .await
     }
 
-    write_calls! { cluster_service:
-        /// Adds a running, empty node as a learner, which receives the log but does not vote.
-        admit_node(AdmitNodeRequest) -> ClusterReply;
-        /// Promotes a learner to voter, either into a free voter slot or in place of another voter
-        /// of its city.
-        seat_node(SeatNodeRequest) -> ClusterReply;
-        /// Removes a non-voting node from the cluster.
-        retire_node(RetireNodeRequest) -> ClusterReply;
-        /// Sets the preferred city for the leader.
-        prefer_city(PreferCityRequest) -> ClusterReply;
-    }
+    calls!(cluster_service, write_calls);
 
     /// Changes the recorded address of a node.
     ///

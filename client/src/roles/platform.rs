@@ -2,10 +2,10 @@
 //! and vouchers.
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use registry_proto::calls;
 use registry_proto::registry::{
-    CreditInclusiveReply, CreditInclusiveRequest, CreditLine, IssueVoucherRequest,
-    ListPlatformsRequest, OpenInclusiveAccountsReply, OpenInclusiveAccountsRequest, Platform,
-    VoucherReply,
+    CreditInclusiveRequest, CreditLine, ListPlatformsRequest, OpenInclusiveAccountsRequest,
+    Platform,
 };
 
 use crate::error::ClientError;
@@ -32,14 +32,7 @@ pub struct PlatformClient {
 role_client!(PlatformClient);
 
 impl PlatformClient {
-    write_calls! { inclusive_service:
-        /// Opens a batch of personal accounts atomically.
-        open_inclusive_accounts(OpenInclusiveAccountsRequest) -> OpenInclusiveAccountsReply;
-        /// Credits a batch of personal accounts atomically.
-        credit_inclusive(CreditInclusiveRequest) -> CreditInclusiveReply;
-        /// Issues a voucher by permanently deducting grams from a person's credits.
-        issue_voucher(IssueVoucherRequest) -> VoucherReply;
-    }
+    calls!(platform, write_calls);
 
     /// Opens any number of personal accounts, 8,192 per request.
     ///

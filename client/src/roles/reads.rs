@@ -1,33 +1,10 @@
 //! Queries. Each is available to every role that is authorised to see the record.
 
+use registry_proto::calls;
 use registry_proto::registry::{
-    Account, Candle, ClearingReply, Consistency, DayReply, EventFilter, FindAccountsReply,
-    FindAccountsRequest, FindPaymentsReply, FindPaymentsRequest, FindPledgesReply,
-    FindPledgesRequest, GetAccountReply, GetAccountRequest, GetBalancesAtReply,
-    GetBalancesAtRequest, GetCarryOverLimitReply, GetCarryOverLimitRequest,
-    GetComplianceSummaryReply, GetComplianceSummaryRequest, GetConsentedObligationsReply,
-    GetConsentedObligationsRequest, GetDailyPriceReply, GetDailyPriceRequest, GetDailyReportReply,
-    GetDailyReportRequest, GetDayRequest, GetInclusiveAccountReply, GetInclusiveAccountRequest,
-    GetJournalReply, GetJournalRequest, GetOverviewReply, GetOverviewRequest,
-    GetPaymentInstructionsRequest, GetPeriodStatementReply, GetPeriodStatementRequest,
-    GetPreTradeReply, GetPreTradeRequest, GetPriceBoardReply, GetPriceBoardRequest,
-    GetReconciliationReply, GetReconciliationRequest, GetRequestOutcomeReply,
-    GetRequestOutcomeRequest, GetStatementReply, GetStatementRequest, GetTradeHistoryReply,
-    GetTradeHistoryRequest, Holder, ListAccountsReply, ListAccountsRequest, ListAuctionsReply,
-    ListAuctionsRequest, ListBanksReply, ListBanksRequest, ListCandlesReply, ListCandlesRequest,
-    ListCarryOverApplicationsReply, ListCarryOverApplicationsRequest, ListCompositeIndexReply,
-    ListCompositeIndexRequest, ListConsentsReply, ListConsentsRequest, ListDailyPricesReply,
-    ListDailyPricesRequest, ListDaysReply, ListDaysRequest, ListEventsReply, ListEventsRequest,
-    ListFreezesReply, ListFreezesRequest, ListHoldersReply, ListHoldersRequest,
-    ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInclusiveCreditsReply,
-    ListInclusiveCreditsRequest, ListInstrumentTotalsReply, ListInstrumentTotalsRequest,
-    ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply, ListLocksRequest,
-    ListOffsetInstructionsReply, ListOffsetInstructionsRequest, ListOffsetsReply,
-    ListOffsetsRequest, ListOrdersReply, ListOrdersRequest, ListOutcomesReply, ListOutcomesRequest,
-    ListParametersReply, ListParametersRequest, ListPlatformsReply, ListPlatformsRequest,
-    ListPledgesReply, ListPledgesRequest, ListProposalsReply, ListProposalsRequest, ListReposReply,
-    ListReposRequest, ListSurrenderStatusReply, ListSurrenderStatusRequest, ListTradesReply,
-    ListTradesRequest, ListVouchersReply, ListVouchersRequest, ListWithdrawalsReply,
+    Account, Candle, Consistency, EventFilter, GetPaymentInstructionsRequest,
+    GetPeriodStatementRequest, GetReconciliationReply, GetReconciliationRequest, Holder,
+    ListAccountsRequest, ListCandlesRequest, ListHoldersRequest, ListTradesRequest,
     ListWithdrawalsRequest, Stamp, TradeRecord, TradeStatus, VerifyPledgeReply,
     VerifyPledgeRequest, WatchEventsReply, WatchPreTradeReply, Withdrawal, verify_pledges_reply,
 };
@@ -59,119 +36,7 @@ impl ReadClient {
         Self { connector }
     }
 
-    read_calls! { account_service:
-        /// Returns one account with its holdings and cash.
-        get_account(GetAccountRequest) -> GetAccountReply;
-        /// Returns one page of accounts.
-        list_accounts(ListAccountsRequest) -> ListAccountsReply;
-        /// Finds accounts by part of the holder's name, or one account by its credit code.
-        find_accounts(FindAccountsRequest) -> FindAccountsReply;
-    }
-
-    read_calls! { cash_service:
-        /// Returns all settlement banks.
-        list_banks(ListBanksRequest) -> ListBanksReply;
-        /// Returns one page of open withdrawals.
-        list_withdrawals(ListWithdrawalsRequest) -> ListWithdrawalsReply;
-        /// Returns the balances that banks must hold, and the balances that they reported.
-        get_reconciliation(GetReconciliationRequest) -> GetReconciliationReply;
-        /// Returns which of a bank's references are booked.
-        find_payments(FindPaymentsRequest) -> FindPaymentsReply;
-    }
-
-    read_calls! { instrument_service:
-        /// Returns all instruments.
-        list_instruments(ListInstrumentsRequest) -> ListInstrumentsReply;
-    }
-
-    read_calls! { settlement_service:
-        /// Returns the status of a settlement day.
-        get_day(GetDayRequest) -> DayReply;
-        /// Returns a cleared day's obligations per bank.
-        get_clearing(GetDayRequest) -> ClearingReply;
-        /// Returns one account's settlement statement for one day.
-        get_statement(GetStatementRequest) -> GetStatementReply;
-        /// Returns one page of settlement days, latest first.
-        list_days(ListDaysRequest) -> ListDaysReply;
-        /// Returns one page of a day's trades in order of acceptance.
-        list_trades(ListTradesRequest) -> ListTradesReply;
-    }
-
-    read_calls! { pledge_service:
-        /// Returns one page of pledges.
-        list_pledges(ListPledgesRequest) -> ListPledgesReply;
-        /// Returns one page of the pledges that have a given filing reference.
-        find_pledges(FindPledgesRequest) -> FindPledgesReply;
-        /// Returns one page of the court freezes in force.
-        list_freezes(ListFreezesRequest) -> ListFreezesReply;
-    }
-
-    read_calls! { control_service:
-        /// Returns one page of the proposals that are waiting for a checker.
-        list_proposals(ListProposalsRequest) -> ListProposalsReply;
-        /// Returns how one maker's recent proposals ended, and who decided them.
-        list_outcomes(ListOutcomesRequest) -> ListOutcomesReply;
-    }
-
-    read_calls! { parameter_service:
-        /// Returns the market parameters in force on a day, and every value with the date from
-        /// which it applies.
-        list_parameters(ListParametersRequest) -> ListParametersReply;
-    }
-
-    read_calls! { price_service:
-        /// Returns the price board's entry for an instrument and a date.
-        get_daily_price(GetDailyPriceRequest) -> GetDailyPriceReply;
-        /// Returns one page of the price board.
-        list_daily_prices(ListDailyPricesRequest) -> ListDailyPricesReply;
-        /// Returns the price board of one day, or of the latest day with a trade.
-        get_price_board(GetPriceBoardRequest) -> GetPriceBoardReply;
-    }
-
-    read_calls! { query_service:
-        /// Returns an overview of one account and its open business.
-        get_overview(GetOverviewRequest) -> GetOverviewReply;
-        /// Returns an account's balances at an earlier point in its history.
-        get_balances_at(GetBalancesAtRequest) -> GetBalancesAtReply;
-        /// Returns one page of an account's statement. [`ReadClient::period_statement`] reads all
-        /// pages.
-        get_period_statement(GetPeriodStatementRequest) -> GetPeriodStatementReply;
-        /// Returns the history of one trade, starting with its acceptance.
-        get_trade_history(GetTradeHistoryRequest) -> GetTradeHistoryReply;
-        /// Returns the outcome of one of the caller's own writes, without sending it again.
-        get_request_outcome(GetRequestOutcomeRequest) -> GetRequestOutcomeReply;
-        /// Returns one page of an instrument's holders.
-        list_holders(ListHoldersRequest) -> ListHoldersReply;
-        /// Returns the public totals of every instrument.
-        list_instrument_totals(ListInstrumentTotalsRequest) -> ListInstrumentTotalsReply;
-        /// Returns one page of daily candles.
-        list_candles(ListCandlesRequest) -> ListCandlesReply;
-    }
-
-    read_calls! { repo_service:
-        /// Returns one page of repos.
-        list_repos(ListReposRequest) -> ListReposReply;
-    }
-
-    read_calls! { inclusive_service:
-        /// Returns one personal account.
-        get_inclusive_account(GetInclusiveAccountRequest) -> GetInclusiveAccountReply;
-        /// Returns one page of personal accounts.
-        list_inclusive_accounts(ListInclusiveAccountsRequest) -> ListInclusiveAccountsReply;
-        /// Lists the batches that credited one person, newest first.
-        list_inclusive_credits(ListInclusiveCreditsRequest) -> ListInclusiveCreditsReply;
-        /// Returns the inclusive platforms with their quotas.
-        list_platforms(ListPlatformsRequest) -> ListPlatformsReply;
-        /// Returns one page of vouchers.
-        list_vouchers(ListVouchersRequest) -> ListVouchersReply;
-    }
-
-    read_calls! { event_service:
-        /// Returns one page of events, oldest first.
-        list_events(ListEventsRequest) -> ListEventsReply;
-        /// Returns the size and root of the journal's Merkle tree.
-        get_journal(GetJournalRequest) -> GetJournalReply;
-    }
+    calls!(reads, read_calls);
 
     /// Returns an iterator over all events after a position, which fetches pages on demand. The
     /// position may be a plain event number.
@@ -438,52 +303,5 @@ impl ReadClient {
             }
             after_sequence = page.next_after_sequence;
         }
-    }
-}
-
-impl ReadClient {
-    read_calls! { offset_service:
-        /// Returns one page of offsets.
-        list_offsets(ListOffsetsRequest) -> ListOffsetsReply;
-        /// Returns one page of open or completed instructions to the CCER registry.
-        list_offset_instructions(ListOffsetInstructionsRequest) -> ListOffsetInstructionsReply;
-    }
-    read_calls! { carry_over_service:
-        /// Returns how many allowances a firm may carry over, and the figures from which the
-        /// registry computed that limit.
-        get_carry_over_limit(GetCarryOverLimitRequest) -> GetCarryOverLimitReply;
-        /// Returns one page of carry-over applications.
-        list_carry_over_applications(ListCarryOverApplicationsRequest) -> ListCarryOverApplicationsReply;
-    }
-    read_calls! { auction_service:
-        /// Returns the auction notices of a day.
-        list_auctions(ListAuctionsRequest) -> ListAuctionsReply;
-    }
-    read_calls! { pre_trade_service:
-        /// Returns what one account may sell and spend, and what is reserved on it.
-        get_pre_trade(GetPreTradeRequest) -> GetPreTradeReply;
-        /// Returns an account's reservations that have an order id.
-        list_orders(ListOrdersRequest) -> ListOrdersReply;
-    }
-    read_calls! { lock_service:
-        /// Returns one page of locks.
-        list_locks(ListLocksRequest) -> ListLocksReply;
-    }
-    read_calls! { consent_service:
-        /// Returns one page of the consents with which firms allow banks to see their emissions.
-        list_consents(ListConsentsRequest) -> ListConsentsReply;
-        /// Returns a firm's surrender obligations, if the firm has allowed the calling bank to see
-        /// them.
-        get_consented_obligations(GetConsentedObligationsRequest) -> GetConsentedObligationsReply;
-    }
-    read_calls! { publication_service:
-        /// Returns the daily clearing and settlement report (清结算信息日报).
-        get_daily_report(GetDailyReportRequest) -> GetDailyReportReply;
-        /// Returns one page of the composite index.
-        list_composite_index(ListCompositeIndexRequest) -> ListCompositeIndexReply;
-        /// Returns one page of firms' surrender status for a year.
-        list_surrender_status(ListSurrenderStatusRequest) -> ListSurrenderStatusReply;
-        /// Returns a year's compliance quantities by province.
-        get_compliance_summary(GetComplianceSummaryRequest) -> GetComplianceSummaryReply;
     }
 }

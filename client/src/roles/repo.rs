@@ -1,8 +1,6 @@
 //! The client for repos (repurchase agreements).
 
-use registry_proto::registry::{
-    AcceptRepoRequest, DeclineRepoRequest, ProposeRepoRequest, RepoReply, ReturnRepoRequest,
-};
+use registry_proto::calls;
 
 use crate::roles::reads::ReadClient;
 use crate::transport::calls::{role_client, write_calls};
@@ -19,15 +17,5 @@ pub struct RepoClient {
 role_client!(RepoClient);
 
 impl RepoClient {
-    write_calls! { repo_service:
-        /// Offers a repo, as the seller.
-        propose_repo(ProposeRepoRequest) -> RepoReply;
-        /// Accepts a repo, as the buyer. The opening leg settles immediately, exchanging allowances
-        /// for money.
-        accept_repo(AcceptRepoRequest) -> RepoReply;
-        /// Declines or withdraws a repo offer before the opening leg.
-        decline_repo(DeclineRepoRequest) -> RepoReply;
-        /// Requests settlement of the return leg once it is due.
-        return_repo(ReturnRepoRequest) -> RepoReply;
-    }
+    calls!(repo_service, write_calls);
 }

@@ -1,20 +1,20 @@
 //! Macros that turn one line per RPC into a method with leader discovery, retries and a deadline.
 //!
-//! Each method is a thin wrapper of the [shared unary call](super::unary). The first argument of a
-//! macro names the service's module in [`registry_proto::methods`].
+//! Each method is a thin wrapper of the [shared unary call](super::unary). [`registry_proto::calls`]
+//! supplies the rows of a role or of a service.
 
 /// Defines methods that send a write to the leader.
 ///
 /// Every attempt uses the same request id, and [`super::request_ids`] handles an empty id. A method
 /// marked `signed as` carries the caller's signature if the caller has a signing key.
 macro_rules! write_calls {
-    ($service:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty $(, signed as $operation:ident)?;)+) => {
+    ($($(#[$doc:meta])+ $service:ident::$method:ident($request:ident) -> $reply:ident $(, signed as $operation:ident)?;)+) => {
         $(
             $(#[$doc])+
             ///
             /// # Errors
             /// Any [`crate::ClientError`]. `Unknown` contains the request id to retry with.
-            pub fn $method(&self, request: $request) -> futures::future::BoxFuture<'_, Result<$reply, crate::ClientError>> {
+            pub fn $method(&self, request: crate::proto::$request) -> futures::future::BoxFuture<'_, Result<crate::proto::$reply, crate::ClientError>> {
                 crate::transport::unary::Unary::new(registry_proto::methods::$service::$method, &request)
                     $(.signed_as(registry_proof::request::Operation::$operation))?
                     .write(&self.connector, stringify!($method), request.request_id)
@@ -26,21 +26,21 @@ macro_rules! write_calls {
 /// Defines methods that read from the nearest responding node or, with `at Leader`, from the
 /// leader.
 macro_rules! read_calls {
-    ($service:ident: $($calls:tt)+) => {
-        read_calls! { $service at Any: $($calls)+ }
-    };
-    ($service:ident at $route:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty;)+) => {
+    (at $route:ident: $($(#[$doc:meta])+ $service:ident::$method:ident($request:ident) -> $reply:ident;)+) => {
         $(
             $(#[$doc])+
             ///
             /// # Errors
             /// Any [`crate::ClientError`] except `Unknown`.
-            pub fn $method(&self, request: $request) -> futures::future::BoxFuture<'_, Result<$reply, crate::ClientError>> {
+            pub fn $method(&self, request: crate::proto::$request) -> futures::future::BoxFuture<'_, Result<crate::proto::$reply, crate::ClientError>> {
                 let call = crate::transport::leader::Call::read(stringify!($method));
                 crate::transport::unary::Unary::new(registry_proto::methods::$service::$method, &request)
                     .send(&self.connector, call, crate::transport::connect::Route::$route)
             }
         )+
+    };
+    ($($calls:tt)+) => {
+        read_calls! { at Any: $($calls)+ }
     };
 }
 

@@ -68,9 +68,9 @@ fn is_unsupported(error: &ClientError) -> bool {
 }
 
 impl ReadClient {
-    read_calls! { preview_service at Leader:
+    read_calls! { at Leader:
         /// Evaluates an encoded write, and commits nothing. [`crate::preview()`] does this for a typed
         /// call.
-        preview(PreviewRequest) -> PreviewReply;
+        preview_service::preview(PreviewRequest) -> PreviewReply;
     }
 }

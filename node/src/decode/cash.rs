@@ -42,7 +42,7 @@ pub(crate) fn deposit(message: &DepositRequest) -> Result<Command, Rejection> {
     dated(message.bank_entry.as_ref(), bank, deposit)
 }
 
-pub(crate) fn withdraw(message: &RequestWithdrawalRequest) -> Result<Command, Rejection> {
+pub(crate) fn request_withdrawal(message: &RequestWithdrawalRequest) -> Result<Command, Rejection> {
     let amount = positive(&message.amount_yuan)?;
     Ok(Command::RequestWithdrawal {
         account: fields::account(message.account_id, "account_id")?,
@@ -51,7 +51,7 @@ pub(crate) fn withdraw(message: &RequestWithdrawalRequest) -> Result<Command, Re
     })
 }
 
-pub(crate) fn confirm(message: &ConfirmWithdrawalRequest) -> Result<Command, Rejection> {
+pub(crate) fn confirm_withdrawal(message: &ConfirmWithdrawalRequest) -> Result<Command, Rejection> {
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let withdrawal = fields::number(message.withdrawal_id, "withdrawal_id")?;
     dated(message.bank_entry.as_ref(), bank, Command::ConfirmWithdrawal { bank, withdrawal })
@@ -86,7 +86,7 @@ pub(crate) fn confirm_instruction(
     }))
 }
 
-pub(crate) fn reject(message: &RejectWithdrawalRequest) -> Result<Command, Rejection> {
+pub(crate) fn reject_withdrawal(message: &RejectWithdrawalRequest) -> Result<Command, Rejection> {
     Ok(Command::RejectWithdrawal {
         bank: fields::bank(message.bank_id, "bank_id")?,
         withdrawal: fields::number(message.withdrawal_id, "withdrawal_id")?,
@@ -104,7 +104,9 @@ pub(crate) fn charge_fee(message: &ChargeFeeRequest) -> Result<Command, Rejectio
     })
 }
 
-pub(crate) fn suspend(message: &DepositToSuspenseRequest) -> Result<Command, Rejection> {
+pub(crate) fn deposit_to_suspense(
+    message: &DepositToSuspenseRequest,
+) -> Result<Command, Rejection> {
     let amount = positive(&message.amount_yuan)?;
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let reference = fields::line(&message.reference, "reference")?;
@@ -112,7 +114,7 @@ pub(crate) fn suspend(message: &DepositToSuspenseRequest) -> Result<Command, Rej
     dated(message.bank_entry.as_ref(), bank, of_payment(&message.bank_reference, deposit)?)
 }
 
-pub(crate) fn allocate(message: &AllocateSuspenseRequest) -> Result<Command, Rejection> {
+pub(crate) fn allocate_suspense(message: &AllocateSuspenseRequest) -> Result<Command, Rejection> {
     let amount = positive(&message.amount_yuan)?;
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let account = fields::account(message.account_id, "account_id")?;
@@ -121,7 +123,7 @@ pub(crate) fn allocate(message: &AllocateSuspenseRequest) -> Result<Command, Rej
     of_payment(&message.bank_reference, allocation)
 }
 
-pub(crate) fn give_back(message: &ReturnSuspenseRequest) -> Result<Command, Rejection> {
+pub(crate) fn return_suspense(message: &ReturnSuspenseRequest) -> Result<Command, Rejection> {
     let amount = positive(&message.amount_yuan)?;
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let document = fields::line(&message.document, "document")?;
@@ -136,7 +138,7 @@ pub(crate) fn fund_reserve(message: &FundReserveRequest) -> Result<Command, Reje
     dated(message.bank_entry.as_ref(), bank, of_payment(&message.bank_reference, funding)?)
 }
 
-pub(crate) fn use_reserve(message: &ReserveUse) -> Result<Command, Rejection> {
+pub(crate) fn reserve_use(message: &ReserveUse) -> Result<Command, Rejection> {
     Ok(Command::UseReserve {
         date: fields::date(&message.date, "date")?,
         number: TradeNumber(fields::number(message.trade_number, "trade_number")?),
@@ -199,7 +201,9 @@ pub(super) fn positive(text: &str) -> Result<Fen, Rejection> {
     Ok(amount)
 }
 
-pub(crate) fn trading_fees(message: &ChargeTradingFeesRequest) -> Result<Command, Rejection> {
+pub(crate) fn charge_trading_fees(
+    message: &ChargeTradingFeesRequest,
+) -> Result<Command, Rejection> {
     Ok(Command::ChargeTradingFees {
         account: fields::account(message.account_id, "account_id")?,
         bank: fields::bank(message.bank_id, "bank_id")?,

@@ -55,7 +55,7 @@ pub(crate) fn add_learner(message: &AdmitNode) -> Decoded {
     }))
 }
 
-pub(crate) fn promote_to_voter(message: &SeatNodeRequest) -> Decoded {
+pub(crate) fn seat_node(message: &SeatNodeRequest) -> Decoded {
     let node_id = node_id(message.node_id, "node_id")?;
     let replaces = Some(message.replaces_node_id).filter(|id| *id != 0);
     cluster(ClusterCommand::PromoteToVoter { node_id, replaces })

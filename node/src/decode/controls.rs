@@ -16,12 +16,12 @@ use super::{cash, fields, instrument, messages, pledge, settlement};
 
 type Decoded = Result<Command, Rejection>;
 
-pub(crate) fn order(message: &proto::OfficerOrder) -> Decoded {
+pub(crate) fn officer_order(message: &proto::OfficerOrder) -> Decoded {
     let Some(order) = &message.order else { return fields::missing("order") };
     let (name, request_id, command) = match order {
         Order::BankOpening(it) => ("bank_opening", &it.request_id, cash::open_bank(it)),
         Order::InstrumentRegistration(it) => {
-            ("instrument_registration", &it.request_id, instrument::register(it))
+            ("instrument_registration", &it.request_id, instrument::register_instrument(it))
         }
         Order::LastUsableDay(it) => {
             ("last_usable_day", &it.request_id, pledge::set_usable_until(it))
@@ -30,17 +30,17 @@ pub(crate) fn order(message: &proto::OfficerOrder) -> Decoded {
         Order::DayOpening(it) => ("day_opening", &it.request_id, settlement::open_day(it)),
         Order::Fee(it) => ("fee", &it.request_id, cash::charge_fee(it)),
         Order::SuspenseAllocation(it) => {
-            ("suspense_allocation", &it.request_id, cash::allocate(it))
+            ("suspense_allocation", &it.request_id, cash::allocate_suspense(it))
         }
-        Order::SuspenseReturn(it) => ("suspense_return", &it.request_id, cash::give_back(it)),
+        Order::SuspenseReturn(it) => ("suspense_return", &it.request_id, cash::return_suspense(it)),
         Order::ProvinceAssignment(it) => {
-            ("province_assignment", &it.request_id, compliance::assign(it))
+            ("province_assignment", &it.request_id, compliance::assign_province(it))
         }
-        Order::Emissions(it) => ("emissions", &it.request_id, compliance::record(it)),
+        Order::Emissions(it) => ("emissions", &it.request_id, compliance::record_emissions(it)),
         Order::CarryOverRefusal(it) => {
-            ("carry_over_refusal", &it.request_id, carry_over::decline(it))
+            ("carry_over_refusal", &it.request_id, carry_over::decline_carry_over(it))
         }
-        Order::PledgeRefusal(it) => ("pledge_refusal", &it.request_id, pledge::decline(it)),
+        Order::PledgeRefusal(it) => ("pledge_refusal", &it.request_id, pledge::decline_pledge(it)),
     };
     Ok(Command::Controls(ControlsCommand::Order(fields::ordered(name, request_id, command)?)))
 }
@@ -240,7 +240,7 @@ pub(crate) fn max_secured_amount(message: &proto::MaxSecuredAmount) -> Decoded {
     }))
 }
 
-pub(crate) fn sectors(message: &proto::AccountSectors) -> Decoded {
+pub(crate) fn account_sectors(message: &proto::AccountSectors) -> Decoded {
     let sectors = message.sectors.iter().map(|sector| carry_over::sector(*sector, "sectors"));
     Ok(Command::Controls(ControlsCommand::SetSectors {
         account: fields::account(message.account_id, "account_id")?,
@@ -249,7 +249,7 @@ pub(crate) fn sectors(message: &proto::AccountSectors) -> Decoded {
     }))
 }
 
-pub(crate) fn person(message: &proto::PersonRegistration) -> Decoded {
+pub(crate) fn person_registration(message: &proto::PersonRegistration) -> Decoded {
     const FIELD: &str = "identities";
     let count = message.identities.len();
     if count > IDENTITIES_PER_PERSON_LIMIT {

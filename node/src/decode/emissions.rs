@@ -12,7 +12,7 @@ use super::fields;
 
 type Decoded = Result<Command, Rejection>;
 
-pub(crate) fn declare(message: &proto::DeclareEmissionsRequest) -> Decoded {
+pub(crate) fn declare_emissions(message: &proto::DeclareEmissionsRequest) -> Decoded {
     Ok(Command::Emissions(EmissionsCommand::Declare {
         account: fields::account(message.account_id, "account_id")?,
         year: fields::year(message.year, "year")?,
@@ -65,7 +65,7 @@ pub(crate) fn factor(message: &proto::Factor) -> Decoded {
     })))
 }
 
-pub(crate) fn consent(message: &proto::SetIntensityConsentRequest) -> Decoded {
+pub(crate) fn set_intensity_consent(message: &proto::SetIntensityConsentRequest) -> Decoded {
     Ok(Command::Emissions(EmissionsCommand::SetIntensityConsent {
         account: fields::account(message.account_id, "account_id")?,
         bank: fields::bank(message.bank_id, "bank_id")?,
@@ -73,7 +73,7 @@ pub(crate) fn consent(message: &proto::SetIntensityConsentRequest) -> Decoded {
     }))
 }
 
-pub(crate) fn measure(message: &proto::RecordMeasureRequest) -> Decoded {
+pub(crate) fn record_measure(message: &proto::RecordMeasureRequest) -> Decoded {
     let account = fields::account(message.account_id, "account_id")?;
     let measure = fields::nested(message.measure.as_ref(), "measure", |measure| {
         Ok(Measure {

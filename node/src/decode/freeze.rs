@@ -10,7 +10,7 @@ type Decoded = Result<Command, Rejection>;
 
 const EXPIRES_ON: &str = "expires_on_date";
 
-pub(crate) fn order(message: &proto::FreezeOrder) -> Decoded {
+pub(crate) fn freeze_order(message: &proto::FreezeOrder) -> Decoded {
     let target = message.target.as_ref().and_then(|target| target.target.as_ref());
     let target = match target {
         None => return fields::missing("target"),
@@ -39,7 +39,7 @@ pub(crate) fn order(message: &proto::FreezeOrder) -> Decoded {
     Ok(Command::Freeze(FreezeCommand::Impose { target, court, document, terms }))
 }
 
-pub(crate) fn renewal(message: &proto::FreezeRenewal) -> Decoded {
+pub(crate) fn freeze_renewal(message: &proto::FreezeRenewal) -> Decoded {
     Ok(Command::Freeze(FreezeCommand::Renew {
         freeze: freeze_id(message.freeze_id)?,
         expires_on: fields::date(&message.expires_on_date, EXPIRES_ON)?,
@@ -47,13 +47,13 @@ pub(crate) fn renewal(message: &proto::FreezeRenewal) -> Decoded {
     }))
 }
 
-pub(crate) fn lifting(message: &proto::FreezeLifting) -> Decoded {
+pub(crate) fn freeze_lifting(message: &proto::FreezeLifting) -> Decoded {
     let freeze = freeze_id(message.freeze_id)?;
     let document = fields::line(&message.document, "document")?;
     Ok(Command::Freeze(FreezeCommand::Lift { freeze, document }))
 }
 
-pub(crate) fn execution(message: &proto::FreezeExecution) -> Decoded {
+pub(crate) fn freeze_execution(message: &proto::FreezeExecution) -> Decoded {
     Ok(Command::Freeze(FreezeCommand::Execute {
         freeze: freeze_id(message.freeze_id)?,
         to: fields::account(message.to_account_id, "to_account_id")?,
@@ -63,7 +63,7 @@ pub(crate) fn execution(message: &proto::FreezeExecution) -> Decoded {
     }))
 }
 
-pub(crate) fn payment(message: &proto::FrozenMoneyPayment) -> Decoded {
+pub(crate) fn frozen_money_payment(message: &proto::FrozenMoneyPayment) -> Decoded {
     Ok(Command::Freeze(FreezeCommand::Pay {
         freeze: freeze_id(message.freeze_id)?,
         amount: cash::positive(&message.amount_yuan)?,

@@ -15,14 +15,16 @@ use super::{fields, messages};
 /// Default validity of a voucher: 90 days.
 pub(crate) const DEFAULT_VALID_FOR_MS: i64 = 90 * 86_400_000;
 
-pub(crate) fn quota(message: &InclusiveQuota) -> Result<Command, Rejection> {
+pub(crate) fn inclusive_quota(message: &InclusiveQuota) -> Result<Command, Rejection> {
     let platform = platform(&message.platform)?;
     let grams = grams(message.quantity_grams, "quantity_grams")?;
     let document = fields::text(&message.document, "document", fields::LINE_BYTES)?;
     Ok(Command::Inclusive(InclusiveCommand::GrantQuota { platform, grams, document }))
 }
 
-pub(crate) fn open(message: &OpenInclusiveAccountsRequest) -> Result<Command, Rejection> {
+pub(crate) fn open_inclusive_accounts(
+    message: &OpenInclusiveAccountsRequest,
+) -> Result<Command, Rejection> {
     const FIELD: &str = "owner_ids";
     let platform = platform(&message.platform)?;
     check_count(message.owner_ids.len(), FIELD, "accounts")?;
@@ -34,7 +36,7 @@ pub(crate) fn open(message: &OpenInclusiveAccountsRequest) -> Result<Command, Re
     Ok(Command::Inclusive(InclusiveCommand::OpenAccounts { platform, owners }))
 }
 
-pub(crate) fn credit(message: &CreditInclusiveRequest) -> Result<Command, Rejection> {
+pub(crate) fn credit_inclusive(message: &CreditInclusiveRequest) -> Result<Command, Rejection> {
     const FIELD: &str = "lines";
     let platform = platform(&message.platform)?;
     if message.batch_number == 0 {

@@ -5,7 +5,9 @@ use registry_proto::registry::{Issuance, RegisterInstrumentRequest};
 
 use super::{fields, messages};
 
-pub(crate) fn register(message: &RegisterInstrumentRequest) -> Result<Command, Rejection> {
+pub(crate) fn register_instrument(
+    message: &RegisterInstrumentRequest,
+) -> Result<Command, Rejection> {
     const INSTRUMENT: &str = "instrument";
     const PRICE: &str = "reference_price_yuan";
     if message.instrument.is_empty() {

@@ -13,7 +13,7 @@ const QUANTITY: &str = "quantity_tco2e";
 
 type Decoded = Result<Command, Rejection>;
 
-pub(crate) fn offer(message: &OfferLockRequest) -> Decoded {
+pub(crate) fn offer_lock(message: &OfferLockRequest) -> Decoded {
     Ok(Command::Lock(LockCommand::Offer {
         account: fields::account(message.account_id, "account_id")?,
         house: fields::account(message.house_account_id, HOUSE)?,
@@ -23,21 +23,21 @@ pub(crate) fn offer(message: &OfferLockRequest) -> Decoded {
     }))
 }
 
-pub(crate) fn withdraw(message: &WithdrawLockRequest) -> Decoded {
+pub(crate) fn withdraw_lock(message: &WithdrawLockRequest) -> Decoded {
     Ok(Command::Lock(LockCommand::Withdraw {
         account: fields::account(message.account_id, "account_id")?,
         lock: fields::number(message.lock_id, LOCK)?,
     }))
 }
 
-pub(crate) fn accept(message: &AcceptLockRequest) -> Decoded {
+pub(crate) fn accept_lock(message: &AcceptLockRequest) -> Decoded {
     Ok(Command::Lock(LockCommand::Accept {
         house: fields::account(message.house_account_id, HOUSE)?,
         lock: fields::number(message.lock_id, LOCK)?,
     }))
 }
 
-pub(crate) fn release(message: &ReleaseLockRequest) -> Decoded {
+pub(crate) fn release_lock(message: &ReleaseLockRequest) -> Decoded {
     Ok(Command::Lock(LockCommand::Release {
         house: fields::account(message.house_account_id, HOUSE)?,
         lock: fields::number(message.lock_id, LOCK)?,
@@ -45,7 +45,7 @@ pub(crate) fn release(message: &ReleaseLockRequest) -> Decoded {
     }))
 }
 
-pub(crate) fn take(message: &TakeLockRequest) -> Decoded {
+pub(crate) fn take_lock(message: &TakeLockRequest) -> Decoded {
     let house = fields::account(message.house_account_id, HOUSE)?;
     Ok(Command::Lock(LockCommand::Take {
         house,

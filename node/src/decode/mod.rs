@@ -1,5 +1,5 @@
 //! Converts proto messages to typed ledger commands, or to a rejection that names the invalid
-//! field. The `operations` table maps each message to its decoder.
+//! field. A command's decoder has the name of the command's field in the log.
 
 pub(crate) mod canonical;
 pub(crate) mod cash;

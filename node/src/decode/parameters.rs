@@ -8,7 +8,7 @@ use super::{fields, messages};
 
 const VALUE_BYTES: usize = 1_000;
 
-pub(crate) fn change(message: &ParameterChange) -> Result<Command, Rejection> {
+pub(crate) fn parameter_change(message: &ParameterChange) -> Result<Command, Rejection> {
     let name = match (named(message.name), message.name) {
         (Some(name), _) => name,
         (None, 0) => return fields::missing("name"),

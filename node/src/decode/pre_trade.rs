@@ -23,7 +23,9 @@ pub(crate) fn reserve(message: &ReserveRequest) -> Result<Command, Rejection> {
     }))
 }
 
-pub(crate) fn release(message: &ReleaseReservationsRequest) -> Result<Command, Rejection> {
+pub(crate) fn release_reservations(
+    message: &ReleaseReservationsRequest,
+) -> Result<Command, Rejection> {
     let date = fields::date(&message.date, "date")?;
     let allowances = (message.instrument.as_str(), message.quantity_tco2e);
     let asset = asset(allowances, (message.bank_id, &message.amount_yuan))?;

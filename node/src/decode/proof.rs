@@ -21,7 +21,7 @@ fn certify(about: CertificateSubject) -> Command {
     Command::Proof(ProofCommand::Certify(about))
 }
 
-pub(crate) fn pledge(message: &proto::CertifyPledgeRequest) -> Decoded {
+pub(crate) fn certify_pledge(message: &proto::CertifyPledgeRequest) -> Decoded {
     Ok(certify(CertificateSubject::Pledge(PledgeId(fields::number(
         message.pledge_id,
         "pledge_id",
@@ -36,7 +36,7 @@ pub(crate) fn dated_pledge(message: &IssuePledgeCertificate) -> Decoded {
     }))
 }
 
-pub(crate) fn compliance(message: &proto::CertifyComplianceRequest) -> Decoded {
+pub(crate) fn certify_compliance(message: &proto::CertifyComplianceRequest) -> Decoded {
     let account = fields::account(message.account_id, ACCOUNT)?;
     Ok(certify(CertificateSubject::Compliance {
         account,
@@ -44,13 +44,13 @@ pub(crate) fn compliance(message: &proto::CertifyComplianceRequest) -> Decoded {
     }))
 }
 
-pub(crate) fn cancellation(message: &proto::CertifyCancellationRequest) -> Decoded {
+pub(crate) fn certify_cancellation(message: &proto::CertifyCancellationRequest) -> Decoded {
     let account = fields::account(message.account_id, ACCOUNT)?;
     let number = fields::number(message.cancellation_id, "cancellation_id")?;
     Ok(certify(CertificateSubject::Cancellation { account, number }))
 }
 
-pub(crate) fn surrender(message: &proto::CertifySurrenderRequest) -> Decoded {
+pub(crate) fn certify_surrender(message: &proto::CertifySurrenderRequest) -> Decoded {
     let account = fields::account(message.account_id, ACCOUNT)?;
     let number = fields::number(message.surrender_id, "surrender_id")?;
     Ok(certify(CertificateSubject::Surrender { account, number }))
@@ -85,7 +85,7 @@ pub(crate) fn statement(message: &CertifyStatement) -> Decoded {
     Ok(certify(CertificateSubject::Statement { account, figures: Box::new(figures) }))
 }
 
-pub(crate) fn policy(message: &proto::PolicyChange) -> Decoded {
+pub(crate) fn policy_change(message: &proto::PolicyChange) -> Decoded {
     let policy: Policy = message.policy.parse().map_err(|why| {
         Rejection::new(Reason::Malformed, "policy", messages::invalid_policy(why))
     })?;
@@ -93,7 +93,7 @@ pub(crate) fn policy(message: &proto::PolicyChange) -> Decoded {
     Ok(Command::Proof(ProofCommand::SetPolicy { origin, text }))
 }
 
-pub(crate) fn hand_over(message: &HandOverPolicy) -> Decoded {
+pub(crate) fn hand_over_policy(message: &HandOverPolicy) -> Decoded {
     let policy_event = fields::number(message.policy_event, "policy_event")?;
     let checkpoint = message.checkpoint.clone();
     Ok(Command::Proof(ProofCommand::HandOver { policy_event, checkpoint }))
@@ -111,7 +111,7 @@ pub(crate) fn public_key(text: &str, field: &str) -> Result<[u8; 32], Rejection>
     Ok(key.0)
 }
 
-pub(crate) fn registration(message: &proto::SigningKeyRegistration) -> Decoded {
+pub(crate) fn signing_key_registration(message: &proto::SigningKeyRegistration) -> Decoded {
     let holder = fields::line(&message.holder, "holder")?;
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     let is_holder = holder.split_once('/').is_some_and(|(role, name)| {
@@ -128,14 +128,14 @@ pub(crate) fn registration(message: &proto::SigningKeyRegistration) -> Decoded {
     }))
 }
 
-pub(crate) fn revocation(message: &proto::SigningKeyRevocation) -> Decoded {
+pub(crate) fn signing_key_revocation(message: &proto::SigningKeyRevocation) -> Decoded {
     Ok(Command::Proof(ProofCommand::RevokeKey {
         key: public_key(&message.public_key, "public_key")?,
         document: fields::line(&message.document, "document")?,
     }))
 }
 
-pub(crate) fn demand(message: &proto::SignatureDemand) -> Decoded {
+pub(crate) fn signature_demand(message: &proto::SignatureDemand) -> Decoded {
     let Some(role) = SigningRole::ALL.into_iter().find(|role| role.name() == message.role) else {
         let text = messages::invalid_signing_role();
         return Err(Rejection::new(Reason::Malformed, "role", text));

@@ -13,7 +13,7 @@ use super::fields;
 /// Default grace period: one day, which covers the whole return date.
 pub(crate) const DEFAULT_GRACE_MS: i64 = 86_400_000;
 
-pub(crate) fn propose(message: &ProposeRepoRequest) -> Result<Command, Rejection> {
+pub(crate) fn propose_repo(message: &ProposeRepoRequest) -> Result<Command, Rejection> {
     let Some(terms) = &message.terms else { return fields::missing("terms") };
     let terms = Box::new(self::terms(terms)?);
     let time_to_live_ms = fields::time_to_live_ms(message.time_to_live_ms);
@@ -46,14 +46,14 @@ fn terms(terms: &proto::RepoTerms) -> Result<RepoTerms, Rejection> {
     })
 }
 
-pub(crate) fn accept(message: &AcceptRepoRequest) -> Result<Command, Rejection> {
+pub(crate) fn accept_repo(message: &AcceptRepoRequest) -> Result<Command, Rejection> {
     Ok(Command::Repo(RepoCommand::Accept {
         repo: repo(message.repo_id)?,
         account: fields::account(message.account_id, "account_id")?,
     }))
 }
 
-pub(crate) fn decline(message: &DeclineRepoRequest) -> Result<Command, Rejection> {
+pub(crate) fn decline_repo(message: &DeclineRepoRequest) -> Result<Command, Rejection> {
     Ok(Command::Repo(RepoCommand::Decline {
         repo: repo(message.repo_id)?,
         account: fields::account(message.account_id, "account_id")?,
@@ -61,7 +61,7 @@ pub(crate) fn decline(message: &DeclineRepoRequest) -> Result<Command, Rejection
     }))
 }
 
-pub(crate) fn give_back(message: &ReturnRepoRequest) -> Result<Command, Rejection> {
+pub(crate) fn return_repo(message: &ReturnRepoRequest) -> Result<Command, Rejection> {
     let account: Option<AccountId> = match message.account_id {
         0 => None,
         id => Some(fields::account(id, "account_id")?),

@@ -6,21 +6,21 @@ use registry_proto::registry::{ApplicationApproval, PersonReinstatement, Suspend
 use super::holder::allowance;
 use super::{fields, proof};
 
-pub(crate) fn suspend(message: &SuspendPersonRequest) -> Result<Command, Rejection> {
+pub(crate) fn suspend_person(message: &SuspendPersonRequest) -> Result<Command, Rejection> {
     Ok(Command::Roster(RosterCommand::Suspend {
         identity: fields::line(&message.identity, "identity")?,
         reason: fields::line(&message.reason, "reason")?,
     }))
 }
 
-pub(crate) fn reinstatement(message: &PersonReinstatement) -> Result<Command, Rejection> {
+pub(crate) fn person_reinstatement(message: &PersonReinstatement) -> Result<Command, Rejection> {
     Ok(Command::Roster(RosterCommand::Reinstate {
         identity: fields::line(&message.identity, "identity")?,
         document: fields::line(&message.document, "document")?,
     }))
 }
 
-pub(crate) fn application(message: &ApplicationApproval) -> Result<Command, Rejection> {
+pub(crate) fn application_approval(message: &ApplicationApproval) -> Result<Command, Rejection> {
     let limits = message.limits.as_ref().map(allowance).transpose();
     Ok(Command::Roster(RosterCommand::Accept(Box::new(Application {
         sha256: fields::sha256(&message.application_sha256, "application_sha256")?,
@@ -74,7 +74,7 @@ mod tests {
             tls_key_sha256: vec![2; 32].into(),
             ..Default::default()
         };
-        assert!(application(&valid).is_ok());
+        assert!(application_approval(&valid).is_ok());
         type Change = fn(&mut ApplicationApproval);
         let cases: [(&str, Change); 5] = [
             ("application_sha256", |it| it.application_sha256.clear()),
@@ -86,7 +86,7 @@ mod tests {
         for (field, change) in cases {
             let mut sent = valid.clone();
             change(&mut sent);
-            assert_eq!(application(&sent).unwrap_err().field, field);
+            assert_eq!(application_approval(&sent).unwrap_err().field, field);
         }
     }
 }

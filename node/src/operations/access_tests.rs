@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use prost::Message;
 
 use super::{Port, RULES, Scope, find};
-use crate::security::identity::Role;
+use crate::security::Role;
 
 #[derive(Clone, PartialEq, Message)]
 struct Files {
@@ -391,7 +391,7 @@ fn every_write_has_a_documented_worst_loss() {
     let page = include_str!("../../../docs/market/one-person.md");
     let rows = page.lines().filter_map(|line| line.strip_prefix("| `")?.split_once("` |"));
     let mut documented: Vec<&str> = rows.flat_map(|(names, _)| names.split("`, `")).collect();
-    let calls = crate::operations::table::CALLS.iter();
+    let calls = registry_proto::access::WRITES.iter();
     let mut writes: Vec<&str> = calls.filter_map(|rule| rule.rpc.rsplit('/').next()).collect();
     documented.sort_unstable();
     writes.sort_unstable();

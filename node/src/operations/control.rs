@@ -4,15 +4,15 @@ use prost::Message as _;
 use registry_ledger::{
     Approval, Command, ControlsCommand, PROPOSAL_BYTES_LIMIT, ProposalId, Reason, Rejection,
 };
+use registry_proto::access::Proposers;
 use registry_proto::registry::controlled_command::Command as Content;
 use registry_proto::registry::{
     ControlledCommand, DeclineRequest, ProposeRequest, WithdrawRequest,
 };
 use registry_proto::storage::{Approve, ExpireDue};
 
-use super::{messages, table};
+use super::{decoders, messages};
 use crate::decode::{controls, fields};
-use crate::security::Party;
 
 pub(super) fn propose(message: &ProposeRequest) -> Result<Command, Rejection> {
     if message.content.len() > PROPOSAL_BYTES_LIMIT {
@@ -49,7 +49,7 @@ pub(super) fn decline(message: &DeclineRequest) -> Result<Command, Rejection> {
     })
 }
 
-pub(super) fn withdraw(message: &WithdrawRequest) -> Result<Command, Rejection> {
+pub(super) fn withdraw_proposal(message: &WithdrawRequest) -> Result<Command, Rejection> {
     Ok(Command::WithdrawProposal(proposal(message.proposal_id)?))
 }
 
@@ -74,7 +74,7 @@ fn controlled(content: &[u8]) -> Result<Command, Rejection> {
         return Err(Rejection::new(Reason::Malformed, FIELD, message));
     }
     match &decoded.command {
-        Some(content) => table::decode_content(content),
+        Some(content) => decoders::decode_content(content),
         // An unknown command decodes as `None`.
         None => Err(Rejection::new(Reason::Malformed, FIELD, messages::content_unknown())),
     }
@@ -85,25 +85,9 @@ pub(crate) fn content(bytes: &[u8]) -> Option<Content> {
     ControlledCommand::decode(bytes).ok()?.command
 }
 
-/// Describes which callers may propose or decide a proposal.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct ProposalAuthority {
-    /// The participant that may make the proposal, in addition to registry officers.
-    pub(crate) party: Option<Party>,
-    pub(crate) is_of_operators: bool,
-}
-
-impl ProposalAuthority {
-    pub(crate) fn of(content: Option<&Content>) -> Self {
-        content.map_or_else(Self::default, |content| Self {
-            party: table::party(content),
-            is_of_operators: table::is_of_operators(content),
-        })
-    }
-
-    pub(crate) fn of_bytes(bytes: &[u8]) -> Self {
-        Self::of(content(bytes).as_ref())
-    }
+/// Returns the callers that may propose or decide a proposal with this content.
+pub(crate) fn proposers(bytes: &[u8]) -> Proposers {
+    content(bytes).as_ref().map(Proposers::of).unwrap_or_default()
 }
 
 /// Decodes the command that the leader proposes when a deadline has passed.

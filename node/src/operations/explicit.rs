@@ -31,10 +31,12 @@ pub(crate) fn check_is_safe(wire: &Wire) -> Result<(), Rejection> {
             Some(Content::NonTradeTransfer(order)) if !order.all && order.instrument.is_empty() => {
                 missing("instrument", messages::transfer_without_instrument())
             }
-            Some(Content::ParameterChange(change)) => match parameters::change(&change)? {
-                Command::SetParameter { setting, .. } => setting.check_keeps_controls(),
-                _ => Ok(()),
-            },
+            Some(Content::ParameterChange(change)) => {
+                match parameters::parameter_change(&change)? {
+                    Command::SetParameter { setting, .. } => setting.check_keeps_controls(),
+                    _ => Ok(()),
+                }
+            }
             _ => Ok(()),
         },
         _ => Ok(()),

@@ -1,7 +1,5 @@
-//! Defines every operation that changes the registry.
-//!
-//! `table` has one row per operation. The row names the decoder, the roles that may call the
-//! operation and the party that it concerns.
+//! Converts the commands of the log into the ledger's commands. `proto/storage/v1/log.proto` declares
+//! each operation.
 //!
 //! A service decodes a command before proposing it, so malformed commands never reach the log.
 //! Every node decodes the same bytes again when it applies them. The result depends only on the
@@ -9,26 +7,39 @@
 
 pub(crate) mod access;
 mod control;
+mod decoders;
 mod explicit;
 pub(crate) mod messages;
 #[cfg(test)]
 mod reference_tests;
 mod request;
-mod rows;
 pub(crate) mod schema;
 mod signature;
 pub(crate) mod single_trades;
-mod table;
 
 use registry_ledger::{Command, Entry, LedgerTime, Reason, Rejection, Request};
+use registry_proto::access::Owner;
 use registry_proto::storage::log_command::Command as Wire;
 use registry_proto::storage::{LogBatch, LogCommand};
+use tonic::Extensions;
 
 use crate::decode::fields;
 use crate::decode::settlement::{self, chunk};
-pub(crate) use control::{ProposalAuthority, content};
+use crate::security::{AccessError, Caller};
+pub(crate) use control::{content, proposers};
 pub(crate) use explicit::check_is_safe;
-pub(crate) use table::{account_named, caller, takes_long};
+
+/// Returns the caller, after checking that it may act for the participant that the command concerns.
+pub(crate) fn caller(wire: &Wire, call: &Extensions) -> Result<Caller, AccessError> {
+    match wire.owner() {
+        Some(Owner::Firm(account)) => Caller::of_account(call, account),
+        Some(Owner::Clearing(account)) => Caller::of_account_or_house(call, account),
+        Some(Owner::Bank(bank)) => Caller::of_bank(call, bank),
+        Some(Owner::Province(province)) => Caller::of_province(call, province),
+        Some(Owner::Platform(platform)) => Caller::of_platform(call, platform),
+        None => Caller::of(call),
+    }
+}
 
 /// Converts one command of a log entry into the ledger's `Entry`.
 ///
@@ -63,7 +74,7 @@ pub(crate) fn decode_command(
     command: &LogCommand,
 ) -> Result<(Option<Request>, Command), Rejection> {
     let wire = wire_of(command)?;
-    match (table::decode(wire)?, &command.signature) {
+    match (decoders::decode(wire)?, &command.signature) {
         ((Some(request), decoded), Some(signature)) => {
             Ok((Some(signature::add(wire, signature, request)?), decoded))
         }
@@ -99,7 +110,7 @@ pub(crate) fn check_command(command: &LogCommand) -> Result<Command, Rejection> 
             fields::request_id(&message.request_id)?;
             chunk::chunk(&message.chunk).map(|(chunk, _)| Command::SubmitTrades(chunk))
         }
-        _ => table::decode(wire).map(|(_, decoded)| decoded),
+        _ => decoders::decode(wire).map(|(_, decoded)| decoded),
     }
 }
 

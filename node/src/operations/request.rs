@@ -35,7 +35,7 @@ pub(super) fn fingerprint(tag: u32, content: &[u8]) -> [u8; 32] {
 
 /// Decodes a chunk of trades. The request's hash covers the chunk's bytes, which can be large and
 /// are hashed without copying.
-pub(super) fn chunk(tag: u32, message: &SubmitTradesRequest) -> DecodedRequest {
+pub(super) fn submit_trades(tag: u32, message: &SubmitTradesRequest) -> DecodedRequest {
     let id = fields::request_id(&message.request_id)?;
     let (chunk, is_canonical) = chunk::chunk(&message.chunk)?;
     let canonical = if is_canonical { None } else { canonical::chunk(&message.chunk) };
@@ -46,7 +46,7 @@ pub(super) fn chunk(tag: u32, message: &SubmitTradesRequest) -> DecodedRequest {
 
 /// Decodes a single trade, the most frequent request. Only its price can be written in several
 /// ways, so the canonical form is computed only if the price is not canonical.
-pub(super) fn single_trade(tag: u32, message: &SettleTradeRequest) -> DecodedRequest {
+pub(super) fn settle_trade(tag: u32, message: &SettleTradeRequest) -> DecodedRequest {
     let price = message.trade.as_ref().map(|trade| trade.price_yuan.as_str());
     let request = match price.is_none_or(canonical::is_canonical_yuan) {
         false => request(tag, &message.request_id, message)?,
@@ -60,28 +60,31 @@ pub(super) fn single_trade(tag: u32, message: &SettleTradeRequest) -> DecodedReq
 
 /// Decodes an approval. The request's hash covers only the client's fields, and not the proposal's
 /// content that the node added.
-pub(super) fn approval(tag: u32, message: &Approve) -> DecodedRequest {
+pub(super) fn approve(tag: u32, message: &Approve) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, control::approve(message)?))
 }
 
 /// Decodes the command that admits a node. The request's hash covers only the client's fields, and
 /// not the storage id that the leader added.
-pub(super) fn newcomer(tag: u32, message: &AdmitNode) -> DecodedRequest {
+pub(super) fn admit_node(tag: u32, message: &AdmitNode) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, cluster::add_learner(message)?))
 }
 
 /// Decodes a request for a pledge's certificate. The request's hash covers only the client's fields,
 /// and not the time that the leader added.
-pub(super) fn dated_pledge(tag: u32, message: &IssuePledgeCertificate) -> DecodedRequest {
+pub(super) fn issue_pledge_certificate(
+    tag: u32,
+    message: &IssuePledgeCertificate,
+) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, proof::dated_pledge(message)?))
 }
 
 /// Decodes a request to certify an account statement. The request's hash covers only the client's
 /// fields, and not the totals that the leader added.
-pub(super) fn statement(tag: u32, message: &CertifyStatement) -> DecodedRequest {
+pub(super) fn certify_statement(tag: u32, message: &CertifyStatement) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, proof::statement(message)?))
 }

@@ -7,7 +7,7 @@ use registry_proof::request::RequestSignature;
 use registry_proto::storage::Signature;
 use registry_proto::storage::log_command::Command as Wire;
 
-use super::{messages, table};
+use super::messages;
 
 const FIELD: &str = "signature";
 
@@ -49,7 +49,7 @@ pub(super) fn add(
     let (read, request) = read(wire, signature)?;
     let cluster_id = &signature.cluster_id;
     let signed = Signed {
-        operation: table::tag(wire),
+        operation: wire.tag(),
         request,
         key: read.key.0,
         signature: read.signature,

@@ -10,7 +10,7 @@ use registry_wording::{error_texts, text};
 use super::rules::{self, LaterRules, Met};
 use super::stop::{CorruptLedger, Stop};
 use crate::consensus_types::LogId;
-use crate::operations::{self, single_trades, takes_long};
+use crate::operations::{self, single_trades};
 
 /// The [`LogBatch`] format that this release writes and reads.
 pub(crate) const BATCH_FORMAT: u32 = 1;
@@ -50,7 +50,10 @@ impl<'a> Commands<'a> {
     /// this thread.
     pub(crate) fn take_long(&self) -> bool {
         let Self::Any(_, batch) = self else { return false };
-        batch.commands.iter().any(|command| command.command.as_ref().is_some_and(takes_long))
+        batch
+            .commands
+            .iter()
+            .any(|command| command.command.as_ref().is_some_and(|it| it.takes_long()))
     }
 
     /// Returns whether the commands include trades from the exchange.

@@ -12,10 +12,10 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected as _;
 
+use super::Port;
 use super::certificates::Certificates;
 use super::handshakes::Handshakes;
 use super::open::ClosableConnection;
-use super::policy::Port;
 use crate::env::{Connection, Incoming, open_files};
 
 /// Timeout for a handshake, so that a silent connection does not stay open.

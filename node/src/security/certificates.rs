@@ -29,10 +29,10 @@ use rustls::{InconsistentKeys, RootCertStore};
 use sha2::{Digest as _, Sha256};
 use x509_parser::prelude::{FromDer as _, Validity, X509Certificate};
 
+use super::Port;
 use super::messages;
 use super::open::{ClosableConnection, OpenConnections};
 use super::peer_port::{DialledPeer, PeerRules};
-use super::policy::Port;
 use super::revocation::{
     AcceptedLists, ListStore, OfferedLists, list_file, read_optional, read_stored,
 };

@@ -1,8 +1,8 @@
 //! The caller's identity, read from the single `spiffe://` URI in its TLS certificate.
 
+use registry_proto::access::{Party, Role, Scope};
 use std::cell::RefCell;
 use std::collections::HashMap;
-use std::fmt;
 
 use registry_wording::error_texts;
 use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
@@ -10,7 +10,6 @@ use tonic::{Extensions, Request};
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 
 use crate::env;
-use crate::security::policy::Scope;
 
 /// Trust domain of every certificate of the registry.
 const TRUST_DOMAIN: &str = "spiffe://carbon-registry/";
@@ -23,35 +22,6 @@ type ParsedCertificates = HashMap<Box<[u8]>, (Principal, i64)>;
 thread_local! {
     /// The recently seen certificates. Every call needs its certificate, and parsing takes 10 µs.
     static PARSED: RefCell<ParsedCertificates> = RefCell::default();
-}
-
-/// The role of a certificate's holder.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Role {
-    /// A member of the cluster; its name is its node id.
-    Node,
-    /// The exchange.
-    Exchange,
-    /// An officer of the registry.
-    Registry,
-    /// A settlement bank; its name is its bank id, or `<id>-<person>` for a staff member.
-    Bank,
-    /// An account holder. Its name is its account id, or `<id>-<person>` for a representative.
-    Firm,
-    /// An operator, who runs the cluster and cannot see holdings.
-    Operator,
-    /// An auditor, who can read everything and change nothing.
-    Auditor,
-    /// A provincial authority; its name is its administrative division code, or `<code>-<person>`.
-    Province,
-    /// An inclusive platform (碳普惠平台), which credits emission reductions to individuals.
-    Platform,
-    /// A public display screen, which can read only public data.
-    Display,
-    /// The bridge that relays messages to and from the CCER registry.
-    Bridge,
-    /// A clearing house; its name is its account id.
-    Clearing,
 }
 
 /// A role with a name: one certificate holder.
@@ -73,16 +43,6 @@ pub(crate) struct Caller {
     pub(crate) signature: Option<bytes::Bytes>,
 }
 
-/// The party that a proposal concerns.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Party {
-    Province(u32),
-    /// A firm, identified by its account id.
-    Firm(u64),
-    Bank(u32),
-    Exchange,
-}
-
 /// Why a call is not allowed.
 #[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -100,53 +60,6 @@ pub(crate) enum AccessError {
         /// The action that was denied.
         what: String,
     },
-}
-
-impl Role {
-    /// Every role, in the order of the access table.
-    pub(crate) const ALL: [Self; 12] = [
-        Self::Registry,
-        Self::Exchange,
-        Self::Bank,
-        Self::Firm,
-        Self::Operator,
-        Self::Auditor,
-        Self::Node,
-        Self::Province,
-        Self::Platform,
-        Self::Display,
-        Self::Bridge,
-        Self::Clearing,
-    ];
-
-    /// Returns the role's name as used in certificates and actor names.
-    pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            Self::Node => "node",
-            Self::Exchange => "exchange",
-            Self::Registry => "registry",
-            Self::Bank => "bank",
-            Self::Firm => "firm",
-            Self::Operator => "operator",
-            Self::Auditor => "auditor",
-            Self::Province => "province",
-            Self::Platform => "platform",
-            Self::Display => "display",
-            Self::Bridge => "bridge",
-            Self::Clearing => "clearing",
-        }
-    }
-
-    /// Returns whether this role's names are numeric ids.
-    fn has_numeric_name(self) -> bool {
-        matches!(self, Self::Node | Self::Bank | Self::Firm | Self::Province | Self::Clearing)
-    }
-}
-
-impl fmt::Display for Role {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
-    }
 }
 
 impl Principal {

@@ -1,7 +1,7 @@
 use tonic::{Code, Extensions};
 
 use super::{AccessError, Caller, Principal, Role};
-use crate::security::policy::Scope;
+use crate::security::Scope;
 use crate::security::test_pki::Authority;
 
 fn principal(uris: &[&str], dns: &[&str]) -> Result<Principal, AccessError> {

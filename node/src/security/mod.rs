@@ -11,7 +11,6 @@ pub(crate) mod messages;
 pub(crate) mod module_keys;
 mod open;
 mod peer_port;
-pub(crate) mod policy;
 pub(crate) mod review;
 mod revocation;
 pub(crate) mod signed;
@@ -25,6 +24,6 @@ pub(crate) mod tls;
 
 pub(crate) use accept::secured;
 pub(crate) use certificates::{Certificates, Concern, UnverifiedList};
-pub(crate) use identity::{AccessError, Caller, Party, Principal, Role, peer_node_id};
-pub(crate) use policy::{Port, Scope};
+pub(crate) use identity::{AccessError, Caller, Principal, peer_node_id};
+pub(crate) use registry_proto::access::{Port, Role, Scope};
 pub(crate) use revocation::OfferedLists;

@@ -11,9 +11,9 @@ use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::WebPkiClientVerifier;
 use rustls::{CertificateError, Error};
 
+use super::Port;
 use super::certificates::{Certificates, InUse};
 use super::messages;
-use super::policy::Port;
 use crate::config::Config;
 use registry_core::chain::peer_name;
 

@@ -1,6 +1,7 @@
 //! The service for intensity consents, reduction measures, undertakings to pledge and insurers.
 
 use registry_ledger::{AccountId, Ledger, PledgeId, PledgeView, Rejection};
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::green_finance_service_server::GreenFinanceService;
 use tonic::{Request, Response, Status};
@@ -21,15 +22,7 @@ pub(super) struct GreenFinance(pub(super) Gateway);
 
 #[tonic::async_trait]
 impl GreenFinanceService for GreenFinance {
-    writes! {
-        set_intensity_consent: SetIntensityConsent(SetIntensityConsentRequest) -> SetConsentReply;
-        record_measure: RecordMeasure(RecordMeasureRequest) -> RecordedReply;
-        make_undertaking: MakeUndertaking(MakeUndertakingRequest) -> RecordedReply;
-        end_undertaking: EndUndertaking(EndUndertakingRequest) -> RecordedReply;
-        set_insurer: SetInsurer(SetInsurerRequest) -> RecordedReply;
-        take_over_claim: TakeOverClaim(TakeOverClaimRequest) -> RecordedReply;
-        waive_claim: WaiveClaim(WaiveClaimRequest) -> RecordedReply;
-    }
+    plain_writes!(green_finance_service, writes);
 
     async fn list_intensity_consents(
         &self,

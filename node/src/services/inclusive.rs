@@ -6,6 +6,7 @@ use registry_ledger::{
     Grams, InclusiveAccountView, Ledger, PersonCredit, PlatformView, Rejection, Voucher,
     VoucherFilter, VoucherStatus,
 };
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::inclusive_service_server::InclusiveService;
 use tonic::{Request, Response, Status};
@@ -30,12 +31,7 @@ pub(super) struct Inclusive(pub(super) Gateway);
 
 #[tonic::async_trait]
 impl InclusiveService for Inclusive {
-    writes! {
-        open_inclusive_accounts: OpenInclusiveAccounts(OpenInclusiveAccountsRequest) -> OpenInclusiveAccountsReply;
-        credit_inclusive: CreditInclusive(CreditInclusiveRequest) -> CreditInclusiveReply;
-        issue_voucher: IssueVoucher(IssueVoucherRequest) -> VoucherReply;
-        redeem_voucher: RedeemVoucher(RedeemVoucherRequest) -> VoucherReply;
-    }
+    plain_writes!(inclusive_service, writes);
 
     async fn get_inclusive_account(
         &self,

@@ -1,5 +1,6 @@
 //! The instrument service: registers and lists instruments.
 
+use registry_proto::plain_writes;
 use registry_proto::registry::instrument_service_server::InstrumentService;
 use registry_proto::registry::{ListInstrumentsReply, ListInstrumentsRequest};
 use tonic::{Request, Response, Status};
@@ -15,10 +16,7 @@ pub(super) struct Instruments(pub(super) Gateway);
 
 #[tonic::async_trait]
 impl InstrumentService for Instruments {
-    writes! {
-        register_instrument: RegisterInstrument(RegisterInstrumentRequest) -> RegisterInstrumentReply;
-        set_usable_until: SetUsableUntil(SetUsableUntilRequest) -> SetUsableUntilReply;
-    }
+    plain_writes!(instrument_service, writes);
 
     async fn list_instruments(
         &self,

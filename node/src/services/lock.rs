@@ -1,6 +1,7 @@
 //! The lock service: allowances locked for a clearing house.
 
 use registry_ledger::{Ledger, Lock, LockState};
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::lock_service_server::LockService;
 use tonic::{Request, Response, Status};
@@ -16,13 +17,7 @@ pub(super) struct Locks(pub(super) Gateway);
 
 #[tonic::async_trait]
 impl LockService for Locks {
-    writes! {
-        offer_lock: OfferLock(OfferLockRequest) -> LockReply;
-        withdraw_lock: WithdrawLock(WithdrawLockRequest) -> LockReply;
-        accept_lock: AcceptLock(AcceptLockRequest) -> LockReply;
-        release_lock: ReleaseLock(ReleaseLockRequest) -> LockReply;
-        take_lock: TakeLock(TakeLockRequest) -> LockReply;
-    }
+    plain_writes!(lock_service, writes);
 
     async fn list_locks(
         &self,

@@ -2,6 +2,7 @@
 
 use registry_ledger::amount::format_price;
 use registry_ledger::{Ledger, LedgerTime, Rejection, Repo, RepoShortage, RepoState, RepoTerms};
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::repo_service_server::RepoService;
 use tonic::{Request, Response, Status};
@@ -18,12 +19,7 @@ pub(super) struct Repos(pub(super) Gateway);
 
 #[tonic::async_trait]
 impl RepoService for Repos {
-    writes! {
-        propose_repo: ProposeRepo(ProposeRepoRequest) -> RepoReply;
-        accept_repo: AcceptRepo(AcceptRepoRequest) -> RepoReply;
-        decline_repo: DeclineRepo(DeclineRepoRequest) -> RepoReply;
-        return_repo: ReturnRepo(ReturnRepoRequest) -> RepoReply;
-    }
+    plain_writes!(repo_service, writes);
 
     async fn list_repos(
         &self,

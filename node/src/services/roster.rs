@@ -1,6 +1,7 @@
 //! The roster service: suspends and lists a participant's persons.
 
 use registry_ledger::{Ledger, RosterEntry, participant_of};
+use registry_proto::plain_writes;
 use registry_proto::registry::roster_service_server::RosterService;
 use registry_proto::registry::{ListPersonsReply, ListPersonsRequest, ListedPerson};
 use tonic::{Request, Response, Status};
@@ -17,9 +18,7 @@ pub(super) struct Roster(pub(super) Gateway);
 
 #[tonic::async_trait]
 impl RosterService for Roster {
-    writes! {
-        suspend_person: SuspendPerson(SuspendPersonRequest) -> RecordedReply;
-    }
+    plain_writes!(roster_service, writes);
 
     async fn list_persons(
         &self,

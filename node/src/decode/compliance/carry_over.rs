@@ -12,7 +12,7 @@ use crate::decode::fields;
 
 type Decoded = Result<Command, Rejection>;
 
-pub(crate) fn apply(message: &ApplyCarryOverRequest) -> Decoded {
+pub(crate) fn apply_carry_over(message: &ApplyCarryOverRequest) -> Decoded {
     Ok(Command::CarryOver(CarryOverCommand::Apply {
         account: fields::account(message.account_id, "account_id")?,
         from: fields::instrument(&message.from_instrument, "from_instrument")?,
@@ -21,7 +21,7 @@ pub(crate) fn apply(message: &ApplyCarryOverRequest) -> Decoded {
     }))
 }
 
-pub(crate) fn decline(message: &DeclineCarryOverRequest) -> Decoded {
+pub(crate) fn decline_carry_over(message: &DeclineCarryOverRequest) -> Decoded {
     Ok(Command::CarryOver(CarryOverCommand::Decline {
         account: fields::account(message.account_id, "account_id")?,
         application: fields::number(message.application_id, "application_id")?,
@@ -29,7 +29,7 @@ pub(crate) fn decline(message: &DeclineCarryOverRequest) -> Decoded {
     }))
 }
 
-pub(crate) fn limits(order: &CarryOverLimits) -> Decoded {
+pub(crate) fn carry_over_limits(order: &CarryOverLimits) -> Decoded {
     check_count(order.firms.len(), "firms")?;
     let firms = order.firms.iter().enumerate().map(|(index, firm)| {
         figures(firm).map_err(|refused| fields::inside(&format!("firms[{index}]"), refused))
@@ -65,7 +65,7 @@ fn figures(message: &proto::CarryOverFigures) -> Result<CarryOverFigures, Reject
     })
 }
 
-pub(crate) fn processing(order: &CarryOverProcessing) -> Decoded {
+pub(crate) fn carry_over_processing(order: &CarryOverProcessing) -> Decoded {
     check_count(order.application_ids.len(), "application_ids")?;
     Ok(Command::CarryOver(CarryOverCommand::Process {
         applications: order.application_ids.clone(),

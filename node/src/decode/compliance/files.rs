@@ -10,12 +10,12 @@ use crate::decode::{emissions, fields, proof};
 
 type Decoded = Result<Command, Rejection>;
 
-pub(crate) fn begin(message: &proto::BeginFileRequest) -> Decoded {
+pub(crate) fn begin_file(message: &proto::BeginFileRequest) -> Decoded {
     let header = fields::nested(message.header.as_ref(), "header", header)?;
     Ok(Command::File(FileCommand::Begin(header)))
 }
 
-pub(crate) fn upload(message: &proto::UploadFilePartRequest) -> Decoded {
+pub(crate) fn upload_file_part(message: &proto::UploadFilePartRequest) -> Decoded {
     Ok(Command::File(FileCommand::Upload {
         province: fields::province(message.province, "province")?,
         file: fields::number(message.file_id, "file_id")?,
@@ -24,14 +24,14 @@ pub(crate) fn upload(message: &proto::UploadFilePartRequest) -> Decoded {
     }))
 }
 
-pub(crate) fn discard(message: &proto::DiscardFileRequest) -> Decoded {
+pub(crate) fn discard_file(message: &proto::DiscardFileRequest) -> Decoded {
     Ok(Command::File(FileCommand::Discard {
         province: fields::province(message.province, "province")?,
         file: fields::number(message.file_id, "file_id")?,
     }))
 }
 
-pub(crate) fn approval(message: &proto::FileApproval) -> Decoded {
+pub(crate) fn file_approval(message: &proto::FileApproval) -> Decoded {
     Ok(Command::File(FileCommand::Approve {
         file: fields::number(message.file_id, "file_id")?,
         header: fields::nested(message.header.as_ref(), "header", header)?,

@@ -21,7 +21,7 @@ use crate::decode::messages;
 
 const QUANTITY: &str = "quantity_tco2e";
 
-pub(crate) fn assign(message: &AssignProvinceRequest) -> Result<Command, Rejection> {
+pub(crate) fn assign_province(message: &AssignProvinceRequest) -> Result<Command, Rejection> {
     Ok(Command::Compliance(ComplianceCommand::AssignProvince {
         account: fields::account(message.account_id, "account_id")?,
         province: fields::province(message.province, "province")?,
@@ -29,7 +29,7 @@ pub(crate) fn assign(message: &AssignProvinceRequest) -> Result<Command, Rejecti
     }))
 }
 
-pub(crate) fn record(message: &RecordEmissionsRequest) -> Result<Command, Rejection> {
+pub(crate) fn record_emissions(message: &RecordEmissionsRequest) -> Result<Command, Rejection> {
     let by = match message.province {
         0 => None,
         code => Some(fields::province(code, "province")?),
@@ -43,7 +43,7 @@ pub(crate) fn record(message: &RecordEmissionsRequest) -> Result<Command, Reject
     }))
 }
 
-pub(crate) fn apply(message: &ApplySurrenderRequest) -> Result<Command, Rejection> {
+pub(crate) fn apply_surrender(message: &ApplySurrenderRequest) -> Result<Command, Rejection> {
     let account = fields::account(message.account_id, "account_id")?;
     let year = fields::year(message.year, "year")?;
     let instrument = fields::instrument(&message.instrument, "instrument")?;
@@ -65,7 +65,7 @@ pub(crate) fn apply(message: &ApplySurrenderRequest) -> Result<Command, Rejectio
     }
 }
 
-pub(crate) fn consent(message: &SetConsentRequest) -> Result<Command, Rejection> {
+pub(crate) fn set_consent(message: &SetConsentRequest) -> Result<Command, Rejection> {
     Ok(Command::SetConsent {
         account: fields::account(message.account_id, "account_id")?,
         bank: fields::bank(message.bank_id, "bank_id")?,
@@ -73,14 +73,14 @@ pub(crate) fn consent(message: &SetConsentRequest) -> Result<Command, Rejection>
     })
 }
 
-pub(crate) fn approve(message: &ApproveSurrenderRequest) -> Result<Command, Rejection> {
+pub(crate) fn approve_surrender(message: &ApproveSurrenderRequest) -> Result<Command, Rejection> {
     Ok(Command::Compliance(ComplianceCommand::ApproveSurrender {
         province: fields::province(message.province, "province")?,
         surrender: fields::number(message.surrender_id, "surrender_id")?,
     }))
 }
 
-pub(crate) fn decline(message: &DeclineSurrenderRequest) -> Result<Command, Rejection> {
+pub(crate) fn decline_surrender(message: &DeclineSurrenderRequest) -> Result<Command, Rejection> {
     Ok(Command::Compliance(ComplianceCommand::DeclineSurrender {
         province: fields::province(message.province, "province")?,
         surrender: fields::number(message.surrender_id, "surrender_id")?,
@@ -113,7 +113,7 @@ pub(crate) fn decline_help(message: &DeclineHelpRequest) -> Result<Command, Reje
     }))
 }
 
-pub(crate) fn entrusted(order: &EntrustedSurrender) -> Result<Command, Rejection> {
+pub(crate) fn entrusted_surrender(order: &EntrustedSurrender) -> Result<Command, Rejection> {
     Ok(Command::Compliance(ComplianceCommand::EntrustSurrender {
         province: fields::province(order.province, "province")?,
         account: fields::account(order.account_id, "account_id")?,
@@ -124,7 +124,7 @@ pub(crate) fn entrusted(order: &EntrustedSurrender) -> Result<Command, Rejection
     }))
 }
 
-pub(crate) fn cancel(message: &CancelUnitsRequest) -> Result<Command, Rejection> {
+pub(crate) fn cancel_units(message: &CancelUnitsRequest) -> Result<Command, Rejection> {
     Ok(Command::Compliance(ComplianceCommand::Cancel {
         account: fields::account(message.account_id, "account_id")?,
         instrument: fields::instrument(&message.instrument, "instrument")?,
@@ -165,7 +165,7 @@ pub(crate) fn recall(order: &RecallOrder) -> Result<Command, Rejection> {
     }))
 }
 
-pub(crate) fn correction(order: &EmissionsCorrection) -> Result<Command, Rejection> {
+pub(crate) fn emissions_correction(order: &EmissionsCorrection) -> Result<Command, Rejection> {
     Ok(Command::Compliance(ComplianceCommand::CorrectEmissions {
         corrects: fields::number(order.corrects_emissions_id, "corrects_emissions_id")?,
         verified: verified(order.verified_tco2e)?,
@@ -186,7 +186,7 @@ pub(crate) fn carry_over(order: &CarryOverOrder) -> Result<Command, Rejection> {
     }))
 }
 
-pub(crate) fn transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
+pub(crate) fn non_trade_transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
     const CAUSE: &str = "cause";
     let cause = match proto::TransferCause::try_from(order.cause) {
         Ok(proto::TransferCause::Merger) => TransferCause::Merger,

@@ -8,7 +8,7 @@ use registry_proto::registry::{
 
 use crate::decode::fields;
 
-pub(crate) fn receive(message: &ReceiveOffsetRequest) -> Result<Command, Rejection> {
+pub(crate) fn receive_offset(message: &ReceiveOffsetRequest) -> Result<Command, Rejection> {
     let Some(message) = &message.item else { return fields::missing("item") };
     let item = item(message).map_err(|refused| fields::inside("item", refused))?;
     Ok(Command::Offset(OffsetCommand::Receive(Box::new(item))))
@@ -28,7 +28,7 @@ fn item(message: &proto::OffsetItem) -> Result<OffsetItem, Rejection> {
     })
 }
 
-pub(crate) fn release(message: &ReleaseOffsetRequest) -> Result<Command, Rejection> {
+pub(crate) fn release_offset(message: &ReleaseOffsetRequest) -> Result<Command, Rejection> {
     Ok(Command::Offset(OffsetCommand::Release {
         account: fields::account(message.account_id, "account_id")?,
         offset: fields::number(message.offset_id, "offset_id")?,
@@ -36,7 +36,7 @@ pub(crate) fn release(message: &ReleaseOffsetRequest) -> Result<Command, Rejecti
     }))
 }
 
-pub(crate) fn answer(message: &AnswerInstructionRequest) -> Result<Command, Rejection> {
+pub(crate) fn answer_instruction(message: &AnswerInstructionRequest) -> Result<Command, Rejection> {
     Ok(Command::Offset(OffsetCommand::Answer {
         instruction: fields::number(message.instruction_id, "instruction_id")?,
         is_refused: message.refused,

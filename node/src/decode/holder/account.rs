@@ -21,7 +21,7 @@ pub(crate) fn open_account(message: &OpenAccountRequest) -> Result<Command, Reje
     })
 }
 
-pub(crate) fn change(message: &AccountChange) -> Result<Command, Rejection> {
+pub(crate) fn account_change(message: &AccountChange) -> Result<Command, Rejection> {
     let given = |text: &String| (!text.is_empty()).then(|| text.clone());
     let (name, uscc) = (given(&message.name), given(&message.uscc));
     if name.is_none() && uscc.is_none() {

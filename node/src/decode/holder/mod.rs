@@ -17,7 +17,7 @@ use crate::decode::messages;
 
 type Decoded = Result<Command, Rejection>;
 
-pub(crate) fn restriction(message: &AccountRestriction) -> Decoded {
+pub(crate) fn account_restriction(message: &AccountRestriction) -> Decoded {
     let scope = match proto::RestrictionScope::try_from(message.scope) {
         Ok(proto::RestrictionScope::Trading) => Restricted::Trading,
         Ok(proto::RestrictionScope::Units) => Restricted::Units,
@@ -35,7 +35,7 @@ pub(crate) fn restriction(message: &AccountRestriction) -> Decoded {
     }))
 }
 
-pub(crate) fn lifting(message: &RestrictionLifting) -> Decoded {
+pub(crate) fn restriction_lifting(message: &RestrictionLifting) -> Decoded {
     Ok(Command::Holder(HolderCommand::Lift {
         account: fields::account(message.account_id, "account_id")?,
         restriction: fields::number(message.restriction_id, "restriction_id")?,
@@ -48,7 +48,7 @@ fn authority(is_exchange: bool) -> Authority {
     if is_exchange { Authority::Exchange } else { Authority::Registry }
 }
 
-pub(crate) fn limits(message: &AccountLimits) -> Decoded {
+pub(crate) fn account_limits(message: &AccountLimits) -> Decoded {
     let limits = message.limits.as_ref().map(allowance).transpose();
     Ok(Command::Holder(HolderCommand::SetLimits {
         account: fields::account(message.account_id, "account_id")?,
@@ -68,7 +68,7 @@ pub(super) fn allowance(message: &proto::DailyLimits) -> Result<DailyTotals, Rej
     Ok(DailyTotals { quantity: Quantity(message.daily_tco2e), amount })
 }
 
-pub(crate) fn closure(message: &AccountClosure) -> Decoded {
+pub(crate) fn account_closure(message: &AccountClosure) -> Decoded {
     Ok(Command::Holder(HolderCommand::Close {
         account: fields::account(message.account_id, "account_id")?,
         successor: fields::any_account(message.successor_account_id, "successor_account_id")?,
@@ -80,27 +80,27 @@ pub(crate) fn closure(message: &AccountClosure) -> Decoded {
 ///
 /// Some nested commands name only a pledge, so the ledger checks that the command concerns the
 /// order's account.
-pub(crate) fn order(message: &FirmOrder) -> Decoded {
+pub(crate) fn firm_order(message: &FirmOrder) -> Decoded {
     let account = fields::account(message.account_id, "account_id")?;
     let Some(order) = &message.order else { return fields::missing("order") };
     let (name, request_id, command) = match order {
-        Order::Surrender(it) => ("surrender", &it.request_id, compliance::apply(it)),
-        Order::Cancellation(it) => ("cancellation", &it.request_id, compliance::cancel(it)),
-        Order::Withdrawal(it) => ("withdrawal", &it.request_id, cash::withdraw(it)),
+        Order::Surrender(it) => ("surrender", &it.request_id, compliance::apply_surrender(it)),
+        Order::Cancellation(it) => ("cancellation", &it.request_id, compliance::cancel_units(it)),
+        Order::Withdrawal(it) => ("withdrawal", &it.request_id, cash::request_withdrawal(it)),
         Order::Help(it) => ("help", &it.request_id, compliance::give_help(it)),
-        Order::Pledge(it) => ("pledge", &it.request_id, pledge::propose(it)),
-        Order::PledgeAddition(it) => ("pledge_addition", &it.request_id, pledge::add(it)),
+        Order::Pledge(it) => ("pledge", &it.request_id, pledge::propose_pledge(it)),
+        Order::PledgeAddition(it) => ("pledge_addition", &it.request_id, pledge::add_to_pledge(it)),
         Order::Substitution(it) => ("substitution", &it.request_id, pledge::offer_substitution(it)),
-        Order::Repo(it) => ("repo", &it.request_id, repo::propose(it)),
-        Order::RepoAcceptance(it) => ("repo_acceptance", &it.request_id, repo::accept(it)),
+        Order::Repo(it) => ("repo", &it.request_id, repo::propose_repo(it)),
+        Order::RepoAcceptance(it) => ("repo_acceptance", &it.request_id, repo::accept_repo(it)),
         Order::ClaimPayment(it) => ("claim_payment", &it.request_id, pledge::pay_claim(it)),
-        Order::Lock(it) => ("lock", &it.request_id, lock::offer(it)),
+        Order::Lock(it) => ("lock", &it.request_id, lock::offer_lock(it)),
         Order::Undertaking(it) => ("undertaking", &it.request_id, products::make_undertaking(it)),
         Order::ClaimTakeover(it) => {
             ("claim_takeover", &it.request_id, products::take_over_claim(it))
         }
         Order::PledgeAmendment(it) => {
-            ("pledge_amendment", &it.request_id, pledge::amendment::amend(it))
+            ("pledge_amendment", &it.request_id, pledge::amendment::amend_pledge(it))
         }
         Order::DraftAcceptance(it) => {
             ("draft_acceptance", &it.request_id, pledge::amendment::accept_draft(it))

@@ -10,7 +10,7 @@ use registry_proto::registry::amend_pledge_request::Step;
 use super::{Decoded, seen, step};
 use crate::decode::fields;
 
-pub(crate) fn amend(message: &proto::AmendPledgeRequest) -> Decoded {
+pub(crate) fn amend_pledge(message: &proto::AmendPledgeRequest) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
     let step = match &message.step {
         Some(Step::Amendment(wire)) => {
@@ -66,17 +66,17 @@ fn amendment(message: &proto::Amendment) -> Result<Amendment, Rejection> {
     })
 }
 
-pub(crate) fn decline(message: &proto::PledgeRequest) -> Decoded {
+pub(crate) fn decline_amendment(message: &proto::PledgeRequest) -> Decoded {
     step(message, |pledge, version| PledgeCommand::DeclineAmendment { pledge, version })
 }
 
-pub(crate) fn confirmation(message: &proto::AmendmentConfirmation) -> Decoded {
+pub(crate) fn amendment_confirmation(message: &proto::AmendmentConfirmation) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
     let document = fields::line(&message.document, "document")?;
     Ok(Command::Pledge(PledgeCommand::ConfirmAmendment { pledge, version, document }))
 }
 
-pub(crate) fn draft(message: &proto::ProposePledgeRequest) -> Decoded {
+pub(crate) fn draft_pledge(message: &proto::ProposePledgeRequest) -> Decoded {
     let from = proto::Position::Registered.into();
     let offer = super::offer(&proto::ProposePledgeRequest { from, ..message.clone() })?;
     Ok(Command::Pledge(PledgeCommand::Draft(offer)))

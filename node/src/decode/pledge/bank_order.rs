@@ -7,15 +7,15 @@ use registry_proto::registry::{BankOrder, BankSecondPerson};
 use super::products;
 use crate::decode::{fields, pledge};
 
-pub(crate) fn order(message: &BankOrder) -> Result<Command, Rejection> {
+pub(crate) fn bank_order(message: &BankOrder) -> Result<Command, Rejection> {
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let Some(order) = &message.order else { return fields::missing("order") };
     let (name, request_id, command) = match order {
         Order::WholeRelease(it) => {
-            ("whole_release", it.request_id.as_str(), pledge::release_whole(it))
+            ("whole_release", it.request_id.as_str(), pledge::release_whole_pledge(it))
         }
         Order::PartialRelease(it) => {
-            ("partial_release", it.request_id.as_str(), pledge::release_part(it))
+            ("partial_release", it.request_id.as_str(), pledge::release_part_of_pledge(it))
         }
         Order::DefaultDeclaration(it) => {
             ("default_declaration", it.request_id.as_str(), pledge::declare_default(it))
@@ -27,7 +27,7 @@ pub(crate) fn order(message: &BankOrder) -> Result<Command, Rejection> {
             ("substitution_acceptance", it.request_id.as_str(), pledge::accept_substitution(it))
         }
         Order::PledgeAmendment(it) => {
-            ("pledge_amendment", it.request_id.as_str(), pledge::amendment::amend(it))
+            ("pledge_amendment", it.request_id.as_str(), pledge::amendment::amend_pledge(it))
         }
         Order::UndertakingEnd(it) => {
             ("undertaking_end", it.request_id.as_str(), products::end_undertaking(it))
@@ -40,7 +40,7 @@ pub(crate) fn order(message: &BankOrder) -> Result<Command, Rejection> {
     Ok(Command::Controls(ControlsCommand::BankOrder { bank, command }))
 }
 
-pub(crate) fn second_person(message: &BankSecondPerson) -> Result<Command, Rejection> {
+pub(crate) fn bank_second_person(message: &BankSecondPerson) -> Result<Command, Rejection> {
     Ok(Command::Controls(ControlsCommand::SetBankSecondPerson {
         bank: fields::bank(message.bank_id, "bank_id")?,
         required: message.is_required,
@@ -96,7 +96,7 @@ mod tests {
             ),
         ] {
             let (bank, command) = (BankId(102), Box::new(Command::Pledge(expected)));
-            let decoded = order(&BankOrder { bank_id: 102, order: Some(sent) }).unwrap();
+            let decoded = bank_order(&BankOrder { bank_id: 102, order: Some(sent) }).unwrap();
             assert_eq!(decoded, Command::Controls(ControlsCommand::BankOrder { bank, command }));
         }
     }
@@ -109,7 +109,7 @@ mod tests {
             (102, Some(part(0)), "partial_release.quantity_tco2e"),
             (102, Some(Order::WholeRelease(step("r"))), "whole_release.request_id"),
         ] {
-            assert_eq!(order(&BankOrder { bank_id, order: sent }).unwrap_err().field, field);
+            assert_eq!(bank_order(&BankOrder { bank_id, order: sent }).unwrap_err().field, field);
         }
     }
 
@@ -118,11 +118,11 @@ mod tests {
         for required in [true, false] {
             let mut sent =
                 BankSecondPerson { bank_id: 102, is_required: required, document: String::new() };
-            assert_eq!(second_person(&sent).unwrap_err().field, "document");
+            assert_eq!(bank_second_person(&sent).unwrap_err().field, "document");
             sent.document.push('d');
             let (bank, document) = (BankId(102), "d".to_owned());
             let expected = ControlsCommand::SetBankSecondPerson { bank, required, document };
-            assert_eq!(second_person(&sent).unwrap(), Command::Controls(expected));
+            assert_eq!(bank_second_person(&sent).unwrap(), Command::Controls(expected));
         }
     }
 }

@@ -17,7 +17,7 @@ use crate::decode::messages;
 
 type Decoded = Result<Command, Rejection>;
 
-pub(crate) fn propose(message: &proto::ProposePledgeRequest) -> Decoded {
+pub(crate) fn propose_pledge(message: &proto::ProposePledgeRequest) -> Decoded {
     Ok(Command::Pledge(PledgeCommand::Propose(offer(message)?)))
 }
 
@@ -65,11 +65,11 @@ fn terms(message: &proto::PledgeTerms, at_last_close: bool) -> Result<PledgeTerm
     })
 }
 
-pub(crate) fn accept(message: &proto::PledgeRequest) -> Decoded {
+pub(crate) fn accept_pledge(message: &proto::PledgeRequest) -> Decoded {
     step(message, |pledge, version| PledgeCommand::Accept { pledge, version })
 }
 
-pub(crate) fn decline(message: &proto::PledgeRequest) -> Decoded {
+pub(crate) fn decline_pledge(message: &proto::PledgeRequest) -> Decoded {
     step(message, |pledge, version| PledgeCommand::Decline { pledge, version })
 }
 
@@ -89,14 +89,14 @@ fn step(
     Ok(Command::Pledge(command(pledge, version)))
 }
 
-pub(crate) fn add(message: &proto::AddToPledgeRequest) -> Decoded {
+pub(crate) fn add_to_pledge(message: &proto::AddToPledgeRequest) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
     let from = fields::position(message.from, "from")?;
     let quantity = fields::quantity(message.quantity_tco2e, "quantity_tco2e")?;
     Ok(Command::Pledge(PledgeCommand::Add { pledge, version, from, quantity }))
 }
 
-pub(crate) fn release(message: &proto::ReleasePledgeRequest) -> Decoded {
+pub(crate) fn release_pledge(message: &proto::ReleasePledgeRequest) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
     let quantity = match message.quantity_tco2e {
         0 => None,
@@ -105,11 +105,11 @@ pub(crate) fn release(message: &proto::ReleasePledgeRequest) -> Decoded {
     Ok(Command::Pledge(PledgeCommand::Release { pledge, version, quantity }))
 }
 
-pub(crate) fn release_whole(message: &proto::PledgeRequest) -> Decoded {
+pub(crate) fn release_whole_pledge(message: &proto::PledgeRequest) -> Decoded {
     step(message, |pledge, version| PledgeCommand::Release { pledge, version, quantity: None })
 }
 
-pub(crate) fn release_part(message: &proto::ReleasePledgeRequest) -> Decoded {
+pub(crate) fn release_part_of_pledge(message: &proto::ReleasePledgeRequest) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
     let quantity = Some(fields::quantity(message.quantity_tco2e, "quantity_tco2e")?);
     Ok(Command::Pledge(PledgeCommand::Release { pledge, version, quantity }))
@@ -159,7 +159,7 @@ pub(crate) fn correct_claim(message: &proto::DeclareDefaultRequest) -> Decoded {
     Ok(Command::Pledge(PledgeCommand::CorrectClaim { pledge, version, claim, evidence_sha256 }))
 }
 
-pub(crate) fn sell(message: &proto::SellPledgedRequest) -> Decoded {
+pub(crate) fn sell_pledged(message: &proto::SellPledgedRequest) -> Decoded {
     let Some(wire) = &message.trade else { return fields::missing("trade") };
     let pledge = pledge_id(message.pledge_id)?;
     let date = fields::date(&message.date, "date")?;
@@ -179,13 +179,13 @@ pub(crate) fn take_proceeds(message: &proto::TakeProceedsRequest) -> Decoded {
     Ok(Command::Pledge(PledgeCommand::TakeProceeds { bank, amount }))
 }
 
-pub(crate) fn activation(message: &proto::PledgeActivation) -> Decoded {
+pub(crate) fn pledge_activation(message: &proto::PledgeActivation) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
     let filing_reference = message.filing_reference.clone();
     Ok(Command::Pledge(PledgeCommand::Activate { pledge, version, filing_reference }))
 }
 
-pub(crate) fn enforcement(message: &proto::PledgeEnforcement) -> Decoded {
+pub(crate) fn pledge_enforcement(message: &proto::PledgeEnforcement) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
     let document = fields::line(&message.document, "document")?;
     Ok(Command::Pledge(PledgeCommand::Enforce { pledge, version, document }))

@@ -9,7 +9,7 @@ use crate::decode::fields;
 
 type Decoded = Result<Command, Rejection>;
 
-pub(crate) fn consent(message: &proto::SetConsentRequest) -> Decoded {
+pub(crate) fn set_search_consent(message: &proto::SetConsentRequest) -> Decoded {
     Ok(Command::Disclosure(DisclosureCommand::SetSearchConsent {
         account: fields::account(message.account_id, "account_id")?,
         bank: fields::bank(message.bank_id, "bank_id")?,
@@ -17,12 +17,12 @@ pub(crate) fn consent(message: &proto::SetConsentRequest) -> Decoded {
     }))
 }
 
-pub(crate) fn encumbrances(message: &proto::SearchEncumbrancesRequest) -> Decoded {
+pub(crate) fn search_encumbrances(message: &proto::SearchEncumbrancesRequest) -> Decoded {
     let account = fields::account(message.account_id, "account_id")?;
     Ok(Command::Proof(ProofCommand::Certify(CertificateSubject::Encumbrances { account })))
 }
 
-pub(crate) fn issue_code(message: &proto::IssueVerificationCodeRequest) -> Decoded {
+pub(crate) fn issue_verification_code(message: &proto::IssueVerificationCodeRequest) -> Decoded {
     let pledge = PledgeId(fields::number(message.pledge_id, "pledge_id")?);
     Ok(Command::Disclosure(DisclosureCommand::IssueVerificationCode { pledge }))
 }

@@ -46,7 +46,7 @@ pub(crate) fn open_day(message: &OpenDayRequest) -> Result<Command, Rejection> {
     Ok(Command::OpenDay { date: fields::date(&message.date, "date")?, topup_window_ms })
 }
 
-pub(crate) fn manifest(message: &SubmitManifestRequest) -> Result<Command, Rejection> {
+pub(crate) fn submit_manifest(message: &SubmitManifestRequest) -> Result<Command, Rejection> {
     // A day may have no trades, so zero is valid. Negative totals are not.
     let amount: Fen = amount::parse_yuan(&message.amount_yuan, "amount_yuan")?;
     for (field, value) in [("quantity_tco2e", message.quantity_tco2e), ("amount_yuan", amount.0)] {

@@ -12,7 +12,7 @@ use crate::decode::{fields, messages};
 
 type Decoded = Result<Command, Rejection>;
 
-pub(crate) fn announce(message: &AnnounceAuctionRequest) -> Decoded {
+pub(crate) fn announce_auction(message: &AnnounceAuctionRequest) -> Decoded {
     Ok(Command::AnnounceAuction { notice: notice(message.notice.as_ref())?, province: None })
 }
 

@@ -13,7 +13,7 @@ use registry_proto::storage::LogCommand;
 
 use super::CODE;
 use crate::operations::decode_command;
-use crate::operations::table::{CONTROLLED, OPERATIONS, decode_content};
+use crate::operations::decoders::{CONTROLLED, OPERATIONS, decode_content};
 
 struct Messages(FileDescriptorSet);
 

@@ -20,9 +20,12 @@ fn a_restriction_has_a_scope() {
         document: "decision".into(),
         by_exchange: false,
     };
-    holder::restriction(&of(4)).unwrap();
-    assert_eq!(refusal(holder::restriction(&of(0))), (Reason::FieldMissing, "scope".into()));
-    assert_eq!(refusal(holder::restriction(&of(5))), (Reason::Malformed, "scope".into()));
+    holder::account_restriction(&of(4)).unwrap();
+    assert_eq!(
+        refusal(holder::account_restriction(&of(0))),
+        (Reason::FieldMissing, "scope".into())
+    );
+    assert_eq!(refusal(holder::account_restriction(&of(5))), (Reason::Malformed, "scope".into()));
 }
 
 #[test]
@@ -32,8 +35,8 @@ fn limits_are_not_negative() {
         limits: Some(proto::DailyLimits { daily_tco2e, daily_yuan: yuan.into() }),
         document: "request".into(),
     };
-    holder::limits(&of(0, "0")).unwrap();
-    let refused = |tonnes, yuan| refusal(holder::limits(&of(tonnes, yuan)));
+    holder::account_limits(&of(0, "0")).unwrap();
+    let refused = |tonnes, yuan| refusal(holder::account_limits(&of(tonnes, yuan)));
     assert_eq!(refused(-1, "0"), (Reason::OutOfRange, "limits.daily_tco2e".into()));
     assert_eq!(refused(0, "-1").1, "limits.daily_yuan");
     assert_eq!(refused(0, ""), (Reason::FieldMissing, "limits.daily_yuan".into()));
@@ -48,7 +51,7 @@ fn an_order_is_refused_as_its_request_is_and_has_no_request_id() {
             bank_id: 102,
             amount_yuan: amount.into(),
         };
-        holder::order(&proto::FirmOrder {
+        holder::firm_order(&proto::FirmOrder {
             account_id: 1,
             order: Some(Order::Withdrawal(withdrawal)),
         })
@@ -57,5 +60,5 @@ fn an_order_is_refused_as_its_request_is_and_has_no_request_id() {
     assert_eq!(refusal(of("", "0")), (Reason::NotPositive, "withdrawal.amount_yuan".into()));
     assert_eq!(refusal(of("r", "5")), (Reason::Malformed, "withdrawal.request_id".into()));
     let empty = proto::FirmOrder { account_id: 1, order: None };
-    assert_eq!(refusal(holder::order(&empty)), (Reason::FieldMissing, "order".into()));
+    assert_eq!(refusal(holder::firm_order(&empty)), (Reason::FieldMissing, "order".into()));
 }

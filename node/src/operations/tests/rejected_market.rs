@@ -16,7 +16,7 @@ fn a_parameters_change() {
         document: "notice".into(),
         ..Default::default()
     };
-    parameters::change(&good).unwrap();
+    parameters::parameter_change(&good).unwrap();
     let rows: [(Change, Reason, &str); 9] = [
         (|m| m.name = 0, Reason::FieldMissing, "name"),
         (|m| m.name = 99, Reason::Malformed, "name"),
@@ -31,7 +31,7 @@ fn a_parameters_change() {
     for (change, reason, field) in rows {
         let mut message = good.clone();
         change(&mut message);
-        let refused = parameters::change(&message).unwrap_err();
+        let refused = parameters::parameter_change(&message).unwrap_err();
         assert_eq!((refused.reason, refused.field.as_str()), (reason, field), "{message:?}");
     }
 }

@@ -15,7 +15,7 @@ pub(super) use accepted::AcceptedLists;
 use registry_core::revocation::RevocationList;
 pub(super) use stored::{ListStore, read_stored};
 
-use super::policy::Port;
+use super::Port;
 use super::tls::TlsError;
 
 /// The revocation lists that one node offers to its peers.

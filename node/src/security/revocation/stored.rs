@@ -12,7 +12,7 @@ use registry_core::revocation::RevocationList;
 use sha2::{Digest as _, Sha256};
 
 use super::{AcceptedLists, read_optional};
-use crate::security::policy::Port;
+use crate::security::Port;
 use crate::security::tls::TlsError;
 
 const CHECKSUM_PREFIX: &str = "#sha256=";

@@ -5,6 +5,7 @@ pub(super) mod flows;
 mod repetition;
 
 use registry_ledger::{BankId, BankView, Ledger, SAFE_BY_DEFAULT};
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::cash_service_server::CashService;
 use registry_proto::registry::{Consistency, ListBanksReply, ListBanksRequest};
@@ -59,21 +60,7 @@ impl Cash {
 impl CashService for Cash {
     type GetPaymentInstructionsStream = BoxStream<proto::GetPaymentInstructionsReply>;
 
-    writes! {
-        open_bank: OpenBank(OpenBankRequest) -> OpenBankReply;
-        request_withdrawal: RequestWithdrawal(RequestWithdrawalRequest) -> WithdrawalReply;
-        confirm_withdrawal: ConfirmWithdrawal(ConfirmWithdrawalRequest) -> WithdrawalReply;
-        reject_withdrawal: RejectWithdrawal(RejectWithdrawalRequest) -> WithdrawalReply;
-        charge_fee: ChargeFee(ChargeFeeRequest) -> ChargeFeeReply;
-        allocate_suspense: AllocateSuspense(AllocateSuspenseRequest) -> AllocateSuspenseReply;
-        return_suspense: ReturnSuspense(ReturnSuspenseRequest) -> PotsReply;
-        repay_reserve: RepayReserve(RepayReserveRequest) -> RepayReserveReply;
-        charge_trading_fees: ChargeTradingFees(ChargeTradingFeesRequest) -> ChargeTradingFeesReply;
-        return_tonnes: ReturnTonnes(ReturnTonnesRequest) -> ReturnTonnesReply;
-        report_balance: ReportBalance(ReportBalanceRequest) -> ReportBalanceReply;
-        confirm_instruction: ConfirmInstruction(ConfirmInstructionRequest) -> ConfirmInstructionReply;
-        match_payment: MatchPayment(MatchPaymentRequest) -> MatchPaymentReply;
-    }
+    plain_writes!(cash_service, writes);
 
     async fn deposit(
         &self,

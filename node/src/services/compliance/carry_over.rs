@@ -7,6 +7,7 @@ use registry_ledger::{
     CarryOverApplication, CarryOverCommand, CarryOverLimit, CarryOverState, Command, EntryFilter,
     Reason, Rejection, Sector,
 };
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::Stamp;
 use registry_proto::registry::carry_over_service_server::CarryOverService;
@@ -27,10 +28,7 @@ pub(in crate::services) struct CarryOvers(pub(in crate::services) Gateway);
 
 #[tonic::async_trait]
 impl CarryOverService for CarryOvers {
-    writes! {
-        apply_carry_over: ApplyCarryOver(ApplyCarryOverRequest) -> CarryOverApplicationReply;
-        decline_carry_over: DeclineCarryOver(DeclineCarryOverRequest) -> CarryOverApplicationReply;
-    }
+    plain_writes!(carry_over_service, writes);
 
     async fn get_carry_over_limit(
         &self,
@@ -117,7 +115,7 @@ pub(in crate::services) async fn check_holdings(
     let (_, end) = present(gateway, Basis::Quorum).await?;
     let read = move |source: &LiveHistory| {
         let Command::CarryOver(CarryOverCommand::FixLimits { to, cut_off, firms, .. }) =
-            carry_over::limits(&order)?
+            carry_over::carry_over_limits(&order)?
         else {
             return Ok(());
         };

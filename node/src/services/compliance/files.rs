@@ -1,6 +1,7 @@
 //! The service for compliance files, and the check of a file before its approval.
 
 use registry_ledger::{FileState, Ledger, Quantity, Rejection};
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::compliance_file_service_server::ComplianceFileService;
 use tonic::{Request, Response, Status};
@@ -20,11 +21,7 @@ pub(in crate::services) struct Files(pub(in crate::services) Gateway);
 
 #[tonic::async_trait]
 impl ComplianceFileService for Files {
-    writes! {
-        begin_file: BeginFile(BeginFileRequest) -> FileReply;
-        upload_file_part: UploadFilePart(UploadFilePartRequest) -> FileReply;
-        discard_file: DiscardFile(DiscardFileRequest) -> FileReply;
-    }
+    plain_writes!(compliance_file_service, writes);
 
     async fn get_file(
         &self,

@@ -13,6 +13,7 @@ use registry_ledger::{
     AccountId, ComplianceReceipt, EntryFilter, EntryPage, Holding, InstrumentCode, Ledger,
     Rejection,
 };
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::compliance_service_server::ComplianceService;
 use registry_proto::storage::log_command::Command;
@@ -34,16 +35,7 @@ type Reply<T> = Result<Response<T>, Status>;
 
 #[tonic::async_trait]
 impl ComplianceService for Compliance {
-    writes! {
-        assign_province: AssignProvince(AssignProvinceRequest) -> AssignProvinceReply;
-        record_emissions: RecordEmissions(RecordEmissionsRequest) -> EmissionsReply;
-        apply_surrender: ApplySurrender(ApplySurrenderRequest) -> SurrenderReply;
-        approve_surrender: ApproveSurrender(ApproveSurrenderRequest) -> SurrenderReply;
-        decline_surrender: DeclineSurrender(DeclineSurrenderRequest) -> SurrenderReply;
-        ask_help: AskHelp(AskHelpRequest) -> SurrenderReply;
-        give_help: GiveHelp(GiveHelpRequest) -> SurrenderReply;
-        decline_help: DeclineHelp(DeclineHelpRequest) -> SurrenderReply;
-    }
+    plain_writes!(compliance_service, writes);
 
     async fn cancel_units(
         &self,

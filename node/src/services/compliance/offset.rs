@@ -5,6 +5,7 @@ use registry_ledger::{
     EntryFilter, InstructionKind, InstructionState, Ledger, Offset, OffsetInstruction, OffsetItem,
     OffsetRefusal, Reason, Rejection,
 };
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::offset_service_server::OffsetService;
 use registry_proto::storage::log_command::Command;
@@ -22,10 +23,7 @@ pub(in crate::services) struct Offsets(pub(in crate::services) Gateway);
 
 #[tonic::async_trait]
 impl OffsetService for Offsets {
-    writes! {
-        receive_offset: ReceiveOffset(ReceiveOffsetRequest) -> OffsetReply;
-        release_offset: ReleaseOffset(ReleaseOffsetRequest) -> OffsetInstructionReply;
-    }
+    plain_writes!(offset_service, writes);
 
     async fn answer_instruction(
         &self,

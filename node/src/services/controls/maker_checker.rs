@@ -6,6 +6,7 @@ use registry_ledger::{
     ComplianceReceipt, InclusiveReceipt, Ledger, LedgerTime, MarketReceipt, Proposal, ProposalId,
     Quantity, Reason, Receipt, Rejection, institution,
 };
+use registry_proto::access::Proposers;
 use registry_proto::registry::approve_reply::Result as Approved;
 use registry_proto::registry::control_service_server::ControlService;
 use registry_proto::registry::controlled_command::Command as Content;
@@ -21,7 +22,7 @@ use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 use tonic::{Request, Response, Status};
 
 use crate::env::recorded_certificate;
-use crate::operations::{self, ProposalAuthority};
+use crate::operations;
 use crate::security::{AccessError, Caller, Port, Role, Scope};
 use crate::services::compliance::{carry_over, files};
 use crate::services::controls::{outcomes, reversal};
@@ -50,7 +51,7 @@ impl ControlService for Control {
         request: Request<ProposeRequest>,
     ) -> Result<Response<ProposeReply>, Status> {
         let caller = Caller::of_party(request.extensions())?;
-        require_own_matter(&caller, ProposalAuthority::of_bytes(&request.get_ref().content))?;
+        require_own_matter(&caller, operations::proposers(&request.get_ref().content))?;
         let certificate = Self::maker_certificate(&request);
         let command = Command::Propose(request.into_inner());
         let (stamp, receipt) = self.0.propose_certified(&caller, command, certificate)?.await?;
@@ -74,7 +75,7 @@ impl ControlService for Control {
         let (content, maker, certificate) = open.unwrap_or_default();
         let decoded = operations::content(&content);
         if !content.is_empty() {
-            require_own_matter(&caller, ProposalAuthority::of(decoded.as_ref()))?;
+            require_own_matter(&caller, decoded.as_ref().map(Proposers::of).unwrap_or_default())?;
         }
         if certificate.is_some_and(|certificate| self.is_revoked(certificate)) {
             let message = messages::maker_revoked(id.0, maker);
@@ -153,7 +154,7 @@ impl ControlService for Control {
                     let message = messages::unknown_proposal(id.0);
                     return Err(Rejection::new(Reason::UnknownProposal, "proposal_id", message));
                 }
-                Ok(ledger.proposal(id).map(|open| ProposalAuthority::of_bytes(&open.content)))
+                Ok(ledger.proposal(id).map(|open| operations::proposers(&open.content)))
             })
             .await?;
         if let Some(matter) = matter {
@@ -234,7 +235,7 @@ pub(in crate::services) async fn check_before_approval(
 /// Returns whether the caller, whose name in the ledger is `actor`, may see an open proposal.
 fn may_see(caller: &Caller, actor: &str, open: &Proposal) -> bool {
     let role = caller.principal.role;
-    let authority = || ProposalAuthority::of_bytes(&open.content);
+    let authority = || operations::proposers(&open.content);
     let decides = || matches!(role, Role::Firm | Role::Bank) && caller.is_party(authority().party);
     // A province's staff see each other's proposals, so that they do not propose the same twice.
     let is_own = institution(&open.maker) == institution(actor);
@@ -260,7 +261,7 @@ fn page<'a>(
 }
 
 /// Checks that the caller may propose, approve or decline this kind of proposal.
-fn require_own_matter(caller: &Caller, matter: ProposalAuthority) -> Result<(), AccessError> {
+fn require_own_matter(caller: &Caller, matter: Proposers) -> Result<(), AccessError> {
     caller.require_party(matter.party)?;
     caller.require_control_of_cluster(matter.is_of_operators)
 }

@@ -2,6 +2,7 @@
 //! trading positions.
 
 use registry_ledger::{AccountId, Reason, Rejection};
+use registry_proto::plain_writes;
 use registry_proto::registry::account_service_server::AccountService;
 use registry_proto::registry::{
     FindAccountsReply, FindAccountsRequest, GetAccountReply, GetAccountRequest, ListAccountsReply,
@@ -20,10 +21,7 @@ pub(in crate::services) struct Accounts(pub(in crate::services) Gateway);
 
 #[tonic::async_trait]
 impl AccountService for Accounts {
-    writes! {
-        open_account: OpenAccount(OpenAccountRequest) -> OpenAccountReply;
-        move_holding: MoveHolding(MoveHoldingRequest) -> MoveHoldingReply;
-    }
+    plain_writes!(account_service, writes);
 
     async fn get_account(
         &self,

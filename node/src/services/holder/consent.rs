@@ -1,6 +1,7 @@
 //! The consent service, through which a firm lets a bank read its compliance obligations.
 
 use registry_ledger::{AccountId, BankId, Date, Ledger, Rejection};
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::Consistency;
 use registry_proto::registry::consent_service_server::ConsentService;
@@ -19,9 +20,7 @@ pub(in crate::services) struct Consents(pub(in crate::services) Gateway);
 
 #[tonic::async_trait]
 impl ConsentService for Consents {
-    writes! {
-        set_consent: SetConsent(SetConsentRequest) -> SetConsentReply;
-    }
+    plain_writes!(consent_service, writes);
 
     async fn list_consents(
         &self,

@@ -11,6 +11,7 @@ use registry_ledger::{
     FreezeId, Ledger, PledgeFilter, PledgeId, PledgeRef, PledgeView, PriceFall, Reason, Rejection,
     SearchText, VerificationCode,
 };
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_service_server::PledgeService;
 use registry_proto::registry::verify_pledges_reply::Outcome;
@@ -44,27 +45,7 @@ impl PledgeService for Pledges {
     type VerifyPledgesStream = Replies<proto::VerifyPledgesReply>;
     type WatchPledgesStream = Replies<proto::WatchEventsReply>;
 
-    writes! {
-        propose_pledge: ProposePledge(ProposePledgeRequest) -> PledgeReply;
-        accept_pledge: AcceptPledge(PledgeRequest) -> PledgeReply;
-        decline_pledge: DeclinePledge(PledgeRequest) -> PledgeReply;
-        add_to_pledge: AddToPledge(AddToPledgeRequest) -> PledgeReply;
-        release_pledge: ReleasePledge(ReleasePledgeRequest) -> PledgeReply;
-        offer_substitution: OfferSubstitution(OfferSubstitutionRequest) -> PledgeReply;
-        accept_substitution: AcceptSubstitution(PledgeRequest) -> PledgeReply;
-        decline_substitution: DeclineSubstitution(PledgeRequest) -> PledgeReply;
-        declare_default: DeclareDefault(DeclareDefaultRequest) -> PledgeReply;
-        sell_pledged: SellPledged(SellPledgedRequest) -> SettleTradeReply;
-        pay_claim: PayClaim(PayClaimRequest) -> PledgeReply;
-        release_whole_pledge: ReleaseWholePledge(PledgeRequest) -> PledgeReply;
-        release_part_of_pledge: ReleasePartOfPledge(ReleasePledgeRequest) -> PledgeReply;
-        correct_claim: CorrectClaim(DeclareDefaultRequest) -> PledgeReply;
-        take_proceeds: TakeProceeds(TakeProceedsRequest) -> TakeProceedsReply;
-        amend_pledge: AmendPledge(AmendPledgeRequest) -> PledgeReply;
-        decline_amendment: DeclineAmendment(PledgeRequest) -> PledgeReply;
-        draft_pledge: DraftPledge(ProposePledgeRequest) -> DraftPledgeReply;
-        accept_draft: AcceptDraft(AcceptDraftRequest) -> PledgeReply;
-    }
+    plain_writes!(pledge_service, writes);
 
     async fn verify_pledge(
         &self,

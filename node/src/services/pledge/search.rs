@@ -5,6 +5,7 @@ use registry_ledger::{
     AccountId, BankId, ComingSurrender, EncumbranceReport, InstrumentCode, InstrumentEncumbrances,
     Ledger, Rejection, SearchConsent, SearchText, VerificationCode,
 };
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_search_service_server::PledgeSearchService;
 use registry_proto::storage::log_command::Command;
@@ -26,9 +27,7 @@ pub(in crate::services) struct Searches(pub(in crate::services) Gateway);
 
 #[tonic::async_trait]
 impl PledgeSearchService for Searches {
-    writes! {
-        set_search_consent: SetSearchConsent(SetConsentRequest) -> SetConsentReply;
-    }
+    plain_writes!(pledge_search_service, writes);
 
     async fn list_search_consents(
         &self,

@@ -6,6 +6,7 @@ mod events;
 mod watch;
 
 use futures::stream::BoxStream;
+use registry_proto::plain_writes;
 use registry_proto::registry::pre_trade_service_server::PreTradeService;
 use registry_proto::registry::{
     GetPreTradeReply, GetPreTradeRequest, ListOrdersReply, ListOrdersRequest, Reservation,
@@ -25,10 +26,7 @@ pub(super) struct PreTrade(pub(super) Gateway);
 impl PreTradeService for PreTrade {
     type WatchPreTradeStream = BoxStream<'static, Result<WatchPreTradeReply, Status>>;
 
-    writes! {
-        reserve: Reserve(ReserveRequest) -> ReservationReply;
-        release_reservations: ReleaseReservations(ReleaseReservationsRequest) -> ReservationReply;
-    }
+    plain_writes!(pre_trade_service, writes);
 
     async fn watch_pre_trade(
         &self,

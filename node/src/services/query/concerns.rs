@@ -13,7 +13,6 @@ use registry_proto::registry::freeze_target::Target;
 use tonic::Status;
 
 use super::LiveHistory;
-use crate::operations::account_named;
 use crate::services::encode;
 
 /// Maximum number of open proposals that are scanned for one account overview.
@@ -159,4 +158,25 @@ fn concerns(ledger: &Ledger, command: Option<Command>, account: AccountId) -> bo
         }
         _ => false,
     }
+}
+
+/// Returns the account in whose overview officers and auditors see a proposal.
+fn account_named(command: &Command) -> Option<u64> {
+    Some(match command {
+        Command::Issuance(it) => it.account_id,
+        Command::AccountChange(it) => it.account_id,
+        Command::AccountRestriction(it) => it.account_id,
+        Command::RestrictionLifting(it) => it.account_id,
+        Command::AccountLimits(it) => it.account_id,
+        Command::AccountClosure(it) => it.account_id,
+        Command::FirmOrder(it) => it.account_id,
+        Command::Recall(it) => it.account_id,
+        Command::CarryOver(it) => it.account_id,
+        Command::EntrustedSurrender(it) => it.account_id,
+        Command::Reversal(it) => it.account_id,
+        Command::SecurityTaking(it) => it.account_id,
+        Command::AccountSectors(it) => it.account_id,
+        Command::PendingRecall(it) => it.account_id,
+        _ => return None,
+    })
 }

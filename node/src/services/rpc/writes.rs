@@ -225,8 +225,8 @@ impl Gateway {
     }
 }
 
-/// Generates the service methods that only execute their operation, from rows of the form `method:
-/// Operation(Request) -> Reply`.
+/// Generates the service methods that only execute their operation, from the rows of
+/// [`registry_proto::plain_writes`].
 macro_rules! writes {
     ($($method:ident: $operation:ident($request:ident) -> $reply:ident;)+) => {$(
         // This is the expansion of `async_trait`, which cannot see inside macros.

@@ -2,6 +2,7 @@
 
 use registry_ledger::amount::format_price;
 use registry_ledger::{AuctionNotice, AuctionSide, Ledger, Quantity, history};
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::auction_service_server::AuctionService;
 use tonic::{Request, Response, Status};
@@ -18,9 +19,7 @@ pub(in crate::services) struct Auctions(pub(in crate::services) Gateway);
 
 #[tonic::async_trait]
 impl AuctionService for Auctions {
-    writes! {
-        announce_auction: AnnounceAuction(AnnounceAuctionRequest) -> AnnounceAuctionReply;
-    }
+    plain_writes!(auction_service, writes);
 
     async fn list_auctions(
         &self,

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use futures::{StreamExt as _, TryStreamExt as _};
 use registry_ledger::{Date, DaySummary, Reason, Rejection, StatusFilter};
+use registry_proto::plain_writes;
 use registry_proto::registry as proto;
 use registry_proto::registry::TradeRecord;
 use registry_proto::registry::settlement_service_server::SettlementService;
@@ -36,22 +37,7 @@ impl SettlementService for Settlement {
     type SettleTradesStream = BoxStream<proto::SettleTradesReply>;
     type DeliverDayStream = BoxStream<proto::DeliverDayReply>;
 
-    writes! {
-        set_holidays: SetHolidays(SetHolidaysRequest) -> DayReply;
-        open_day: OpenDay(OpenDayRequest) -> DayReply;
-        open_next_day: OpenNextDay(DayRequest) -> DayReply;
-        settle_day: SettleDay(ConfirmClearingRequest) -> DayReply;
-        submit_manifest: SubmitManifest(SubmitManifestRequest) -> DayReply;
-        clear_day: ClearDay(DayRequest) -> ClearingReply;
-        confirm_clearing: ConfirmClearing(ConfirmClearingRequest) -> DayReply;
-        amend_trade: AmendTrade(AmendTradeRequest) -> DayReply;
-        retry_held: RetryHeld(HeldTradesRequest) -> TradeResultsReply;
-        fail_held: FailHeld(HeldTradesRequest) -> TradeResultsReply;
-        issue_statements: IssueStatements(DayRequest) -> DayReply;
-        resolve_objection: ResolveObjection(ResolveObjectionRequest) -> DayReply;
-        finalize_day: FinalizeDay(DayRequest) -> DayReply;
-        settle_trade: SettleTrade(SettleTradeRequest) -> SettleTradeReply;
-    }
+    plain_writes!(settlement_service, writes);
 
     async fn submit_trades(
         &self,

@@ -1,17 +1,37 @@
 //! The roles that may perform each operation, as the nodes of this release declare them.
 
 pub mod scope;
-mod table;
+
+use std::sync::LazyLock;
 
 use registry_client::ClientError;
+use registry_client::proto::controlled_command::Command;
+use registry_proto::access::{OTHER_CALLS, Proposers, Role, WRITES};
+use registry_proto::commands;
 use tonic::Code;
+
+macro_rules! proposers {
+    ($($tag:literal $name:ident: $field:ident;)+) => {
+        [$((stringify!($name), Proposers::of(&Command::$name(Default::default())).roles())),+]
+    };
+}
+
+/// The roles of each RPC by its path, and of each command that needs a checker by its name.
+static ROLES: LazyLock<Vec<(&str, Vec<&str>)>> = LazyLock::new(|| {
+    let rules = WRITES.iter().chain(OTHER_CALLS).filter(|it| it.rpc.starts_with("registry."));
+    let calls = rules.map(|rule| {
+        (rule.rpc, Role::ALL.into_iter().filter(|it| rule.scope_of(*it).is_some()).collect())
+    });
+    let all = calls.chain(commands!(controlled, proposers));
+    all.map(|(name, roles)| (name, roles.into_iter().map(Role::as_str).collect())).collect()
+});
 
 /// Returns the roles that may perform an operation. `name` is the method of an RPC, such as
 /// `AcceptLock`, or a command that needs a checker, such as `AccountChange`.
 #[must_use]
 pub fn roles_of(name: &str) -> Option<&'static [&'static str]> {
     let is_named = |path: &str| path.rsplit('/').next() == Some(name);
-    table::ROLES.iter().find(|(path, _)| is_named(path)).map(|(_, roles)| *roles)
+    ROLES.iter().find(|(path, _)| is_named(path)).map(|(_, roles)| &roles[..])
 }
 
 /// Returns the roles that may make the call that a node denied outright. Returns `None` if the node
@@ -22,7 +42,7 @@ pub fn roles_of(name: &str) -> Option<&'static [&'static str]> {
 pub(crate) fn roles_of_denied_call(error: &ClientError) -> Option<&'static [&'static str]> {
     let ClientError::Denied { message, .. } = error else { return None };
     let is_named = |path: &str| path.contains('/') && message.split(' ').any(|word| word == path);
-    table::ROLES.iter().find(|(path, _)| is_named(path)).map(|(_, roles)| *roles)
+    ROLES.iter().find(|(path, _)| is_named(path)).map(|(_, roles)| &roles[..])
 }
 
 /// Returns whether the node denied a call because of the caller's role or name.
@@ -60,7 +80,7 @@ mod tests {
 
     #[test]
     fn every_operation_has_its_own_name() {
-        let mut names: Vec<_> = table::ROLES.iter().map(|(it, _)| it.rsplit('/').next()).collect();
+        let mut names: Vec<_> = ROLES.iter().map(|(it, _)| it.rsplit('/').next()).collect();
         names.sort_unstable();
         assert!(names.windows(2).all(|pair| pair[0] != pair[1]), "{names:?}");
     }

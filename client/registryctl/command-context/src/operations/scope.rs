@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use registry_client::record_calls;
 use registry_presentation::output::Page;
+use registry_proto::access::{OTHER_CALLS, Scope};
 
-use super::table::OWN_READS;
 use crate::global::Global;
 use crate::notes;
 
@@ -20,7 +20,7 @@ pub async fn with_note(global: &Global, read: impl Future<Output = Result<Page>>
     let (page, calls) = record_calls(read).await;
     let page = page?;
     // Finding the role reads the certificate's file, which most public reads can avoid.
-    if !OWN_READS.iter().any(|(rpc, _)| calls.contains(rpc)) {
+    if own_reads(&calls).next().is_none() {
         return Ok(page);
     }
     let Some(note) = global.role().and_then(|role| note(&role, &calls)) else { return Ok(page) };
@@ -32,11 +32,19 @@ pub async fn with_note(global: &Global, read: impl Future<Output = Result<Page>>
     Ok(page.with_scope_note(note))
 }
 
+/// Iterates over the called methods, each with the roles to which it returns only their own records.
+fn own_reads(calls: &BTreeSet<&'static str>) -> impl Iterator<Item = (&'static str, &'static str)> {
+    OTHER_CALLS.iter().filter(|rule| calls.contains(rule.rpc)).flat_map(|rule| {
+        let method = rule.rpc.rsplit('/').next().unwrap_or_default();
+        let limited = rule.allowed.iter().filter(|(_, scope)| *scope == Scope::Own);
+        limited.map(move |(role, _)| (method, role.as_str()))
+    })
+}
+
 fn note(role: &str, calls: &BTreeSet<&'static str>) -> Option<&'static str> {
-    let methods: Vec<&str> = OWN_READS
-        .iter()
-        .filter(|(rpc, roles)| calls.contains(rpc) && roles.contains(&role))
-        .filter_map(|(rpc, _)| rpc.rsplit('/').next())
+    let methods: Vec<&str> = own_reads(calls)
+        .filter(|(_, limited)| *limited == role)
+        .map(|(method, _)| method)
         .collect();
     let is_bank = role == "bank";
     if is_bank && methods.iter().any(|method| matches!(*method, "ListPledges" | "GetOverview")) {

@@ -7,9 +7,9 @@ use clap::Args;
 use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
-    AddToPledgeRequest, DeclareDefaultRequest, OfferSubstitutionRequest,
-    PayClaimRequest, PledgeRequest, PledgeStatus, ReleasePledgeRequest, SellPledgedRequest,
-    SubstitutionTerms, TakeProceedsRequest,
+    AddToPledgeRequest, DeclareDefaultRequest, OfferSubstitutionRequest, PayClaimRequest,
+    PledgeRequest, PledgeStatus, ReleasePledgeRequest, SellPledgedRequest, SubstitutionTerms,
+    TakeProceedsRequest,
 };
 use registry_command_context::duration::{self, Period};
 use registry_command_context::global::Global;

@@ -1,5 +1,5 @@
 //! What the members of a coalition try. Each role sends only the commands that
-//! `node/src/operations/table.rs` lets it send, and a firm or a bank only in its own name.
+//! `proto/storage/v1/log.proto` lets it send, and a firm or a bank only in its own name.
 
 use registry_ledger::{
     AccountId, Asset, BankId, Command, ComplianceCommand, Fen, FreePosition, LedgerTime,
