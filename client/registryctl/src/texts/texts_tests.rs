@@ -458,7 +458,7 @@ fn an_audit_finding_with_a_one_word_label_is_told_in_chinese() {
 
 #[test]
 fn every_cluster_change_has_a_chinese_name() {
-    let source = root().join("node/ledger/src/cluster/topology.rs");
+    let source = root().join("node/ledger/src/topics/cluster/topology.rs");
     let source = std::fs::read_to_string(source).expect("the source");
     let quoted = source.split("=> \"").skip(1).filter_map(|rest| rest.split('"').next());
     let codes: Vec<&str> = quoted.filter(|code| *code == code.to_uppercase()).collect();

@@ -14,7 +14,7 @@ use super::{Language, catalogue, of_results};
 /// The Chinese templates. An entry's context is the message's id.
 pub const CHINESE: &str = include_str!("../../zh/messages.po");
 /// The ledger's frozen sentences. Versions 1 to 15 of the rules stored them without an id.
-const FROZEN: &str = include_str!("../../../../../node/ledger/src/message/frozen.txt");
+const FROZEN: &str = include_str!("../../../../../node/ledger/src/base/message/frozen.txt");
 
 /// A message's current templates.
 struct Wording {
