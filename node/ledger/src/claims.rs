@@ -4,8 +4,8 @@
 //! that lacks it. The code that combines topics, such as a closure or a merger, matches on [`Claim`]
 //! without a wildcard arm. It therefore cannot forget a topic or a new kind of claim.
 
+use crate::base::types::AccountId;
 use crate::ledger::Ledger;
-use crate::types::AccountId;
 
 /// A right or a duty that is attached to an account, apart from its balances. If an account has
 /// several claims, a rejection names the first in this order.

@@ -1,8 +1,10 @@
 //! Log entries: a command with its actor, request id and the leader's timestamp. Also defines the
 //! payloads of large commands.
 
+use crate::base::types::{
+    AccountKind, BankId, Date, Fen, InstrumentCode, LedgerTime, Quantity, Trade,
+};
 use crate::command::Command;
-use crate::types::{AccountKind, BankId, Date, Fen, InstrumentCode, LedgerTime, Quantity, Trade};
 
 /// One command with its position in the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +42,7 @@ pub struct Request {
     /// The hash is boxed to keep entries small, because it is rarely set.
     pub canonical: Option<Box<[u8; 32]>>,
     /// The participant's signature, if the request was signed.
-    pub signed: Option<Box<crate::proof::Signed>>,
+    pub signed: Option<Box<crate::topics::proof::Signed>>,
     /// For a proposal, the maker's TLS certificate in DER. The ledger only stores it, so that a node
     /// can refuse the approval if the certificate has been revoked.
     pub certificate: Option<Box<[u8]>>,

@@ -4,8 +4,8 @@
 //! Each command enum has a function `facts` without a wildcard arm, so a new command does not compile
 //! until its facts are declared.
 
-use crate::outflow::{Outflow, Purpose};
-use crate::types::{AccountId, BankId, Fen, Quantity};
+use crate::base::types::{AccountId, BankId, Fen, Quantity};
+use crate::topics::outflow::{Outflow, Purpose};
 
 /// The checks that a command needs before its handler runs.
 #[derive(Clone, Copy, Debug)]

@@ -10,13 +10,13 @@
 
 use std::fmt;
 
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity};
 use crate::journal::Position;
 use crate::ledger::Ledger;
-use crate::message::Message;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 /// The first fault of each kind since the ledger was loaded. Faults are not stored on disk, and
 /// they do not affect how later commands are executed.

@@ -4,10 +4,10 @@
 //! The copy shares every table with the ledger. A command copies only the tables that it changes, and
 //! of the balances only the segments that it changes.
 
+use crate::base::rejection::Rejection;
 use crate::entry::Entry;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::Rejection;
 use crate::requests::index::RequestKey;
 
 /// A copy of the ledger whose changes are discarded.

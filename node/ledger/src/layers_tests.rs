@@ -7,14 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-/// Types and encodings. They use only each other.
-const BASE: &str = "amount calendar collections correction encoding formats message rejection types uscc validation";
 /// The topics that every other topic may use.
 const FOUNDATION: &str = "balances cluster holder instrument parameters";
-/// The modules that combine all topics or serve all of them. They may use every module, and every
-/// topic may use them.
-const COMBINING: &str = "claims command entry eviction facts faults fork history invariants journal ledger lib \
-    market_receipt outflow planted receipt records replay requests rules";
+/// These topics check or read the records of all topics. Every topic may use them.
+const OF_ALL_TOPICS: &str = "history outflow";
+/// The store's tables are fields of the `Ledger`, and their keys are variants of `RecordKey`.
+const USED_BY_THE_STORE: &str = "base faults ledger records";
 
 /// Each topic, with the other topics that it may use besides the foundation.
 const TOPICS: &[(&str, &str)] = &[
@@ -43,18 +41,22 @@ fn words(list: &str) -> BTreeSet<&str> {
     list.split_whitespace().collect()
 }
 
-/// Collects the code of each top-level module, without tests and comments.
+/// Collects the code of each topic and of each other top-level module, without tests and comments.
 fn collect(folder: &Path, module: Option<&str>, code: &mut BTreeMap<String, String>) {
     for entry in fs::read_dir(folder).unwrap().flatten() {
         let name = entry.file_name().into_string().unwrap();
         let module = module.unwrap_or(name.trim_end_matches(".rs"));
-        if entry.path().is_dir() {
+        if module == "topics" {
+            collect(&entry.path(), None, code);
+        } else if entry.path().is_dir() {
             collect(&entry.path(), Some(module), code);
         } else if !name.ends_with("tests.rs") {
             let source = fs::read_to_string(entry.path()).unwrap();
             let source = source.split("#[cfg(test)]\nmod tests {").next().unwrap();
             let lines = source.lines().flat_map(|line| [line.split("//").next().unwrap(), "\n"]);
-            code.entry(module.to_owned()).or_default().extend(lines);
+            code.entry(module.to_owned())
+                .or_default()
+                .push_str(&lines.collect::<String>().replace("::topics::", "::"));
         }
     }
 }
@@ -96,23 +98,33 @@ fn dependencies(modules: &BTreeMap<String, String>) -> BTreeMap<&str, BTreeSet<S
 }
 
 #[test]
-fn each_module_uses_exactly_the_topics_that_it_is_allowed() {
+fn the_base_and_the_store_use_no_topic() {
     let modules = modules();
-    let shared: BTreeSet<&str> =
-        [BASE, FOUNDATION, COMBINING].into_iter().flat_map(words).collect();
+    let used = dependencies(&modules);
+    assert_eq!(used["base"], BTreeSet::new());
+    assert_eq!(
+        used["store"].iter().map(String::as_str).collect::<BTreeSet<_>>(),
+        words(USED_BY_THE_STORE)
+    );
+}
+
+#[test]
+fn each_topic_uses_exactly_the_topics_that_it_is_allowed() {
+    let modules = modules();
+    let mut topics = BTreeMap::new();
+    collect(Path::new("src/topics"), None, &mut topics);
+    topics.retain(|name, _| name != "mod" && !words(OF_ALL_TOPICS).contains(name.as_str()));
+    let listed: BTreeMap<&str, &str> = TOPICS.iter().copied().collect();
+    assert!(topics.keys().eq(listed.keys()), "TOPICS must list {:?}", topics.keys());
+
+    let dependencies = dependencies(&modules);
     let mut wrong = Vec::new();
-    for (module, used) in dependencies(&modules) {
-        let used = used.iter().map(String::as_str);
-        let (found, allowed): (BTreeSet<&str>, _) = if words(BASE).contains(module) {
-            (used.filter(|other| !words(BASE).contains(other)).collect(), "")
-        } else if let Some((_, allowed)) = TOPICS.iter().find(|(topic, _)| *topic == module) {
-            (used.filter(|other| !shared.contains(other)).collect(), *allowed)
-        } else {
-            assert!(words(COMBINING).contains(module), "add {module} to a list in this file");
-            continue;
-        };
+    for (topic, allowed) in &listed {
+        let used = dependencies[topic].iter().map(String::as_str);
+        let is_limited = |it: &&str| listed.contains_key(it) && !words(FOUNDATION).contains(it);
+        let found: BTreeSet<&str> = used.filter(is_limited).collect();
         if found != words(allowed) {
-            wrong.push(format!("{module} uses {found:?}, but its list is {allowed:?}"));
+            wrong.push(format!("{topic} uses {found:?}, but its list is {allowed:?}"));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));

@@ -1,37 +1,38 @@
 //! The ledger's state, and the application of log entries in order.
 
-use crate::balances::BalancesTables;
-use crate::cash::CashTables;
+use crate::base::collections::shared::Share as _;
+use crate::base::rejection::Rejection;
+use crate::base::types::LedgerTime;
 use crate::claims::{ClaimCheck, Claimant as _};
-use crate::cluster::ClusterTables;
-use crate::collections::shared::Share as _;
-use crate::compliance::ComplianceTables;
-use crate::controls::ControlsTables;
-use crate::emissions::EmissionsTables;
 use crate::entry::Entry;
 use crate::eviction::Eviction;
 use crate::faults::Faults;
-use crate::freeze::FreezeTables;
-use crate::holder::HolderTables;
-use crate::inclusive::InclusiveTables;
-use crate::instrument::InstrumentTables;
 use crate::journal::Journal;
-use crate::lock::LockTables;
-use crate::parameters::ParametersTables;
-use crate::pledge::PledgeTables;
-use crate::pre_trade::PreTradeTables;
-use crate::proof::ProofTables;
-use crate::query::QueryTables;
 use crate::receipt::{Answer, Receipt};
-use crate::records::{Digests, Recorded};
-use crate::rejection::Rejection;
+use crate::records::Digests;
 use crate::replay::ReplayTables;
-use crate::repo::RepoTables;
 use crate::requests::index::RequestKey;
 use crate::requests::{Answers, record};
-use crate::roster::RosterTables;
-use crate::settlement::SettlementTables;
-use crate::types::LedgerTime;
+use crate::store::Recorded;
+use crate::topics::balances::BalancesTables;
+use crate::topics::cash::CashTables;
+use crate::topics::cluster::ClusterTables;
+use crate::topics::compliance::ComplianceTables;
+use crate::topics::controls::ControlsTables;
+use crate::topics::emissions::EmissionsTables;
+use crate::topics::freeze::FreezeTables;
+use crate::topics::holder::HolderTables;
+use crate::topics::inclusive::InclusiveTables;
+use crate::topics::instrument::InstrumentTables;
+use crate::topics::lock::LockTables;
+use crate::topics::parameters::ParametersTables;
+use crate::topics::pledge::PledgeTables;
+use crate::topics::pre_trade::PreTradeTables;
+use crate::topics::proof::ProofTables;
+use crate::topics::query::QueryTables;
+use crate::topics::repo::RepoTables;
+use crate::topics::roster::RosterTables;
+use crate::topics::settlement::SettlementTables;
 
 /// Number of accounts whose balances are prefetched together. It is small enough for the balances
 /// to stay in the L1 cache.

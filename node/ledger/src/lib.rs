@@ -5,16 +5,15 @@
 //! a clock, a file or the network, and never depends on a hash map's order. Money and quantities
 //! are integers, and all arithmetic is checked.
 //!
-//! Suggested reading order:
+//! The modules form these layers, from the lowest to the highest:
 //!
-//! - [`types`](Trade), [`command`](Command), [`receipt`](Receipt) and [`rejection`](Reason) define
-//!   the vocabulary.
-//! - `ledger` applies entries, and has one field for each topic.
-//! - `holder`, `instrument` and `settlement` hold the core rules. `lock` is a small, complete topic.
-//! - `facts` and `claims` are the interfaces that every topic implements.
-//! - `records` and `encoding` define how state is stored and compared.
-//! - `eviction` keeps finished records out of memory.
-//! - `invariants` checks the properties that must always hold.
+//! - `base` has the types, encodings and messages.
+//! - `store` has the tables in which a topic keeps its records. It knows no topic.
+//! - `topics` has the business rules. `holder`, `instrument` and `settlement` are the core, and `lock`
+//!   is a small, complete topic.
+//! - The other modules combine the topics into one state machine. `ledger` applies entries, and has
+//!   one field for each topic. `facts` and `claims` are the interfaces that every topic implements.
+//!   `records` keeps the digests, and `eviction` keeps finished records out of memory.
 //! - `replay` has the behaviour of earlier rules. On a first reading, take every call of
 //!   `Ledger::replays` as false.
 
@@ -28,104 +27,96 @@
     )
 )]
 
-pub mod amount;
-mod balances;
-pub mod calendar;
-mod cash;
+mod base;
 mod claims;
-mod cluster;
-mod collections;
 mod command;
-mod compliance;
-mod controls;
-mod correction;
-mod emissions;
-mod encoding;
 mod entry;
 mod eviction;
 mod facts;
 mod faults;
 mod fork;
-pub mod formats;
-mod freeze;
-pub mod history;
-mod holder;
-mod inclusive;
-mod instrument;
 mod invariants;
 pub mod journal;
 #[cfg(test)]
 mod layers_tests;
 mod ledger;
-mod lock;
 mod market_receipt;
-mod message;
-mod outflow;
-mod parameters;
 #[cfg(feature = "planted")]
 pub mod planted;
-mod pledge;
-mod pre_trade;
-mod proof;
-mod query;
 mod receipt;
 mod records;
-mod rejection;
 mod replay;
-mod repo;
 mod requests;
-mod roster;
 mod rules;
-mod settlement;
-mod types;
-pub mod uscc;
-mod validation;
+mod store;
+mod topics;
 
-pub use crate::settlement::account_trades::{decode_trades, encode_trades};
-pub use cash::{
+pub use base::collections::digest::{Digest, record_hash};
+pub use base::collections::sha256::Sha256;
+pub use base::correction::Correction;
+pub use base::encoding::codec::CorruptRecord;
+pub use base::formats::BankClearing;
+use base::message::diagnostic;
+pub use base::message::{Argument, Message, Template, kinds};
+pub use base::rejection::{Reason, Rejection};
+pub use base::types::{
+    AccountId, AccountKind, BankId, Date, DayState, Fen, FreePosition, FreezeId, HeldReason,
+    InstrumentCode, LedgerTime, PledgeId, Price, ProposalId, Quantity, Trade, TradeKind,
+    TradeNumber, TradeStatus,
+};
+pub use base::{amount, calendar, formats, uscc};
+pub use command::Command;
+pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
+pub use eviction::{Summaries, Summary};
+pub use fork::Fork;
+pub use invariants::{BrokenInvariant, InvariantReport};
+pub use ledger::Ledger;
+pub use market_receipt::MarketReceipt;
+pub use receipt::{Answer, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult};
+pub use records::{Changes, Loader, Sealed, is_dense, templates};
+pub use requests::{ANSWER_RETENTION_MS, is_request_id};
+pub use rules::{FIRST_RULES, RULES_KNOWN, SAFE_BY_DEFAULT};
+pub use store::{EntryPage, RecordStore, StoredRecords, Visitor};
+pub use topics::cash::{
     BANK_REFERENCE_LIMIT, BankEntry, BankReference, BookedAs, Confirmation, ControlAccounts,
     ControlPayments, Instruction, InstructionNumber, LockedProceeds, ManualPayment,
     OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine,
     PaymentMatch, ReportedBalance, Security, WithdrawalFilter,
 };
-pub use cluster::{
+pub use topics::cluster::{
     ClusterChange, ClusterCommand, ClusterMember, CutOff, Layout, NodeDescription, OneCity,
     Recovery, Restoration, SealedOverride, Standing, Topology, VoterSets, next_voters,
 };
-pub use collections::digest::{Digest, record_hash};
-pub use collections::sha256::Sha256;
-pub use command::Command;
-pub use compliance::{
+pub use topics::compliance::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceCommand, ComplianceReceipt,
     ComplianceYear, Emissions, EntryFilter, Giver, HELP_ASKED_LIMIT, Obligation, ProvinceCode,
     ProvinceView, PublicFigures, Retired, Surrender, SurrenderQuantities, SurrenderState,
     TransferCause, YearStanding,
 };
-pub use compliance::{
+pub use topics::compliance::{
     CARRY_OVERS_PER_ORDER, CarryOverApplication, CarryOverCommand, CarryOverFigures,
     CarryOverLimit, CarryOverStanding, CarryOverState, InstructionKind, InstructionState,
     ObligationStatus, Offset, OffsetCommand, OffsetInstruction, OffsetItem, OffsetRefusal, Sector,
 };
-pub use compliance::{CarriedSteps, Entitlement, EntitlementPart};
-pub use compliance::{
+pub use topics::compliance::{CarriedSteps, Entitlement, EntitlementPart};
+pub use topics::compliance::{
     ChangeSubject, CheckedRow, ComplianceFile, ComplianceStep, Deduction, FILE_LINES_LIMIT,
     FileCommand, FileHeader, FilePartView, FileState, FindingKind, FirmIdentity, FirmRow,
     OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT, RowChange, RowFinding, RowResult,
     RowReview, YearAsOf, YearPosition,
 };
-pub use controls::maker_checker::{
+pub use topics::controls::maker_checker::{
     Approval, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, OPEN_PROPOSALS_BYTES_LIMIT,
     PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS, Proposal,
 };
-pub use controls::outcomes::{
+pub use topics::controls::outcomes::{
     Decision, MAKERS_OUTCOMES_LIMIT, OUTCOME_CONTENT_LIMIT, OUTCOME_RETENTION_MS, ProposalOutcome,
 };
-pub use controls::{
+pub use topics::controls::{
     AllowanceBooking, AllowanceBookingKind, AllowanceRecords, BookingDetails, ControlsCommand,
     CorrectedTrade, IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
 };
-pub use correction::Correction;
-pub use emissions::{
+pub use topics::emissions::{
     Activity, AllocationPlan, ClassIntensity, DECLARATIONS_PER_REQUEST_LIMIT,
     DECLARATIONS_PER_YEAR_LIMIT, Declaration, EmissionsCommand, EmissionsFlag, Estimate,
     FACTOR_ROWS_LIMIT, Factor, Figure, Forecast, ForecastBasis, ForecastInput, ForecastMonth,
@@ -133,38 +124,31 @@ pub use emissions::{
     IntensityPeriod, MEASURES_LIMIT, Measure, MonthFigures, ShortfallRisk, peak_factor,
     total_emissions,
 };
-pub use encoding::codec::CorruptRecord;
-pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
-pub use eviction::{EntryPage, RecordStore, StoredRecords, Summaries, Summary, Visitor};
-pub use fork::Fork;
-pub use formats::BankClearing;
-pub use freeze::{FREEZE_TERM_LIMIT_DAYS, Freeze, FreezeCommand, FreezeTarget, FreezeTerms};
-pub use holder::consent::CONSENT_LIMIT_DAYS;
-pub use holder::opening::OPENING_ACCOUNTS_LIMIT;
-pub use holder::search::{FoundAccounts, SearchText};
-pub use holder::staff::{institution, is_staff_member};
-pub use holder::{
+pub use topics::freeze::{
+    FREEZE_TERM_LIMIT_DAYS, Freeze, FreezeCommand, FreezeTarget, FreezeTerms,
+};
+pub use topics::history;
+pub use topics::holder::consent::CONSENT_LIMIT_DAYS;
+pub use topics::holder::opening::OPENING_ACCOUNTS_LIMIT;
+pub use topics::holder::search::{FoundAccounts, SearchText};
+pub use topics::holder::staff::{institution, is_staff_member};
+pub use topics::holder::{
     Authority, Closure, DailyTotals, Holder, HolderCommand, RESTRICTIONS_LIMIT, Reorganisation,
     Restricted, Restriction, Succession,
 };
-pub use inclusive::{
+pub use topics::inclusive::{
     CreditBatch, CreditLine, Grams, INCLUSIVE_LINES_LIMIT, InclusiveAccountId,
     InclusiveAccountView, InclusiveCommand, InclusiveReceipt, OwnerId, PLATFORM_NAME_LIMIT,
     PersonCredit, PlatformId, PlatformView, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherFilter,
     VoucherId, VoucherStatus, credit_sha256,
 };
-pub use invariants::{BrokenInvariant, InvariantReport};
-pub use ledger::Ledger;
-pub use lock::{Lock, LockCommand, LockState};
-pub use market_receipt::MarketReceipt;
-use message::diagnostic;
-pub use message::{Argument, Message, Template, kinds};
-pub use parameters::{
+pub use topics::lock::{Lock, LockCommand, LockState};
+pub use topics::parameters::{
     CarryOverTerms, Controls, Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent,
     PriceLimits, Scope, Scoped, Setting, Source, Sources, SurrenderTerms, Value, Vintages, Weights,
     YearDays,
 };
-pub use pledge::{
+pub use topics::pledge::{
     AgreedSale, Amendment, AmendmentStep, BorrowerRisks, CURE_PERIOD_LIMIT_MS, DisclosureCommand,
     EarlierLoan, Exposure, Insurance, Loan, LoanParty, OFFER_LIFE_LIMIT_MS, PendingAmendment,
     Pledge, PledgeCommand, PledgeCover, PledgeDraft, PledgeFilter, PledgeOffer, PledgePage,
@@ -172,47 +156,38 @@ pub use pledge::{
     SearchConsent, Substitution, SubstitutionOffer, UNDERTAKINGS_LIMIT, UncoveredSurrender,
     UndertakingTerms, VerificationCode,
 };
-pub use pre_trade::{
+pub use topics::pre_trade::{
     Asset, FeedPosition, FeedUpdate, InstrumentLimits, ORDERS_PER_ACCOUNT_LIMIT, OrderReservation,
     PreTradeAccount, PreTradeCommand, PreTradeFeed, PreTradeMarket, ReleaseScope,
     SellableAllowances, SpendableMoney,
 };
-pub use proof::{
+pub use topics::proof::{
     CertificateSubject, ComingSurrender, EncumbranceReport, InstrumentEncumbrances, Movement,
     ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole, StatementFigures,
 };
-pub use query::candles::Candle;
-pub use query::overview::{AccountOverview, HoldingValue};
-pub use query::publication::{
+pub use topics::query::candles::Candle;
+pub use topics::query::overview::{AccountOverview, HoldingValue};
+pub use topics::query::publication::{
     ComplianceGroup, ComplianceSummary, DailyReport, EarlierTotals, ReportLine, Volume, Volumes,
 };
-pub use query::totals::{HoldersPage, InstrumentTotals};
-pub use query::views::{
+pub use topics::query::totals::{HoldersPage, InstrumentTotals};
+pub use topics::query::views::{
     AccountView, BankView, DailyPrice, InstrumentView, Statement, StatusFilter, TradeRecord,
 };
-pub use receipt::{Answer, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult};
-pub use records::{Changes, Loader, Sealed, is_dense, templates};
-pub use rejection::{Reason, Rejection};
-pub use repo::{
+pub use topics::repo::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
 };
-pub use requests::{ANSWER_RETENTION_MS, is_request_id};
-pub use roster::{
+pub use topics::roster::{
     Applicant, Application, ApprovedKey, NewPerson, ROSTER_LIMIT, RosterCommand, RosterEntry,
     Suspension, participant_of,
 };
-pub use rules::{FIRST_RULES, RULES_KNOWN, SAFE_BY_DEFAULT};
-pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
-pub use settlement::day_store::{DayVersion, EvictedDay, FetchedDay};
-pub use settlement::limits::{
+pub use topics::settlement::account_trades::{decode_trades, encode_trades};
+pub use topics::settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
+pub use topics::settlement::day_store::{DayVersion, EvictedDay, FetchedDay};
+pub use topics::settlement::limits::{
     DEFAULT_TOPUP_WINDOW_MS, DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT,
     OBJECTIONS_LIMIT, TOPUP_WINDOW_LIMIT_MS, TRADES_PER_CHUNK_LIMIT,
 };
-pub use settlement::shorten::TOPUP_NOTICE_MS;
-pub use settlement::trade_requests::{TradeRequest, TradeRequests};
-pub use types::{
-    AccountId, AccountKind, BankId, Date, DayState, Fen, FreePosition, FreezeId, HeldReason,
-    InstrumentCode, LedgerTime, PledgeId, Price, ProposalId, Quantity, Trade, TradeKind,
-    TradeNumber, TradeStatus,
-};
+pub use topics::settlement::shorten::TOPUP_NOTICE_MS;
+pub use topics::settlement::trade_requests::{TradeRequest, TradeRequests};

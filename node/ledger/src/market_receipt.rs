@@ -1,12 +1,12 @@
 //! Receipts of the commands that were introduced in version 9 of the rules or later.
 
-use crate::compliance::{CarryOverApplication, CarryOverLimit, Offset, OffsetInstruction};
-use crate::encoding::stored::stored_enum;
-use crate::lock::Lock;
-use crate::query::publication::EarlierTotals;
+use crate::base::encoding::stored::stored_enum;
+use crate::base::types::{AccountId, BankId, Date, Fen, Quantity};
 use crate::receipt::{CashBalance, Receipt};
-use crate::settlement::auction::AuctionNotice;
-use crate::types::{AccountId, BankId, Date, Fen, Quantity};
+use crate::topics::compliance::{CarryOverApplication, CarryOverLimit, Offset, OffsetInstruction};
+use crate::topics::lock::Lock;
+use crate::topics::query::publication::EarlierTotals;
+use crate::topics::settlement::auction::AuctionNotice;
 
 stored_enum! {
     /// The result of a successful command that was introduced in version 9 of the rules or later.

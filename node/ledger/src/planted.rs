@@ -10,9 +10,9 @@ use std::cell::Cell;
 use std::sync::OnceLock;
 
 use crate::command::Command;
-use crate::compliance::ComplianceCommand;
-use crate::outflow::Purpose;
 use crate::replay::OldRule;
+use crate::topics::compliance::ComplianceCommand;
+use crate::topics::outflow::Purpose;
 
 macro_rules! bugs {
     ($($(#[$doc:meta])+ $bug:ident = $name:literal,)+) => {

@@ -1,18 +1,18 @@
 //! The ledger's responses to commands.
 
-use crate::cash::{ControlAccounts, OpenWithdrawal, ReportedBalance};
-use crate::compliance::ComplianceReceipt;
-use crate::formats::BankClearing;
-use crate::inclusive::InclusiveReceipt;
-use crate::market_receipt::MarketReceipt;
-use crate::parameters::ParameterRow;
-use crate::pledge::PledgeState;
-use crate::rejection::Rejection;
-use crate::repo::Repo;
-use crate::types::{
+use crate::base::formats::BankClearing;
+use crate::base::rejection::Rejection;
+use crate::base::types::{
     AccountId, BankId, Date, DayState, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId,
     ProposalId, Quantity, TradeNumber, TradeStatus,
 };
+use crate::market_receipt::MarketReceipt;
+use crate::topics::cash::{ControlAccounts, OpenWithdrawal, ReportedBalance};
+use crate::topics::compliance::ComplianceReceipt;
+use crate::topics::inclusive::InclusiveReceipt;
+use crate::topics::parameters::ParameterRow;
+use crate::topics::pledge::PledgeState;
+use crate::topics::repo::Repo;
 
 /// The response to one command. It is stored under the request id, so that a retry gets the same
 /// response.

@@ -27,8 +27,8 @@
 //! 7. **Docs.** Add any new reason to `docs/reference/errors.md`, and describe the version in
 //!    `docs/operation/rules-versions.md`.
 
-use crate::cluster::ClusterCommand;
 use crate::command::Command;
+use crate::topics::cluster::ClusterCommand;
 
 /// The newest version of the rules that this release can apply. A node stops when it encounters a
 /// later version, because its results would differ from those of the other nodes.

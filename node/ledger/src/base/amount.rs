@@ -7,8 +7,8 @@
 use rust_decimal::Decimal;
 use rust_decimal::prelude::ToPrimitive;
 
-use crate::rejection::{Reason, Rejection};
-use crate::types::{Fen, Price};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Fen, Price};
 
 /// Number of decimals in an amount of yuan. The price tick is also one fen.
 const DECIMALS: u32 = 2;

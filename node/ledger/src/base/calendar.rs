@@ -2,7 +2,7 @@
 
 use time::Weekday::{Saturday, Sunday};
 
-use crate::types::{Date, LedgerTime};
+use crate::base::types::{Date, LedgerTime};
 
 /// Beijing is eight hours ahead of UTC all year.
 const BEIJING_OFFSET_MS: i64 = 8 * 3_600 * 1_000;

@@ -1,8 +1,10 @@
 //! Canonical encodings and hashes that third parties also compute. They are specified in
 //! `docs/formats.md`.
 
-use crate::collections::sha256::Sha256;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade, TradeKind};
+use crate::base::collections::sha256::Sha256;
+use crate::base::types::{
+    AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade, TradeKind,
+};
 
 /// Size of one trade in every canonical format, in bytes.
 pub const TRADE_BYTES: usize = 65;

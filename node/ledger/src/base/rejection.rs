@@ -1,8 +1,8 @@
 //! Rejections and their reasons. The reason codes are stable, and `docs/reference/errors.md` lists
 //! them all.
 
-use crate::message::Message;
-use crate::types::{HeldReason, TradeNumber};
+use crate::base::message::Message;
+use crate::base::types::{HeldReason, TradeNumber};
 
 impl HeldReason {
     /// Returns the reason code that clients see.

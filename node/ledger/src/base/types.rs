@@ -44,6 +44,23 @@ pub struct PledgeId(pub u64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FreezeId(pub u64);
 
+/// Number of a repo, assigned in order from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RepoId(pub u64);
+
+/// Number of a personal account, assigned in order from 1 across all platforms. These numbers are
+/// unrelated to [`crate::AccountId`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct InclusiveAccountId(pub u32);
+
+/// Number of a voucher, assigned in order from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct VoucherId(pub u32);
+
+/// Number of an inclusive platform, assigned in order from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct PlatformId(pub u16);
+
 /// A calendar day as the decimal number YYYYMMDD; always a real Gregorian date.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Date(u32);

@@ -1,7 +1,7 @@
 //! The unified social credit code (统一社会信用代码) of GB 32100: 17 characters
 //! and a check character.
 
-use crate::rejection::{Reason, Rejection};
+use crate::base::rejection::{Reason, Rejection};
 
 /// The characters of a credit code: the digits, and the capital letters except I, O, S, V and Z. A
 /// character's index here is its value in the checksum.

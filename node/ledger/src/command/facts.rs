@@ -1,13 +1,13 @@
 //! The facts of the commands that have no enum of their own.
 
 use super::Command;
-use crate::controls::SOLO_TOPUP_WINDOW_LIMIT_MS;
-use crate::correction::Correction;
+use crate::base::correction::Correction;
 use crate::facts::{Commitment, Facts, Procedure};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::replay::OldRule;
-use crate::settlement::shorten::TOPUP_NOTICE_MS;
+use crate::topics::controls::SOLO_TOPUP_WINDOW_LIMIT_MS;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::settlement::shorten::TOPUP_NOTICE_MS;
 
 /// The outflows of a held trade that is covered.
 const COVER: &[Purpose] =

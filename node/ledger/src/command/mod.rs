@@ -3,34 +3,34 @@
 mod facts;
 pub(crate) mod messages;
 
-use crate::cash::{BankEntry, BankReference, Confirmation};
-use crate::cluster::ClusterCommand;
-use crate::compliance::{
-    CarryOverCommand, ComplianceCommand, FileCommand, OffsetCommand, ProvinceCode,
-};
-use crate::controls::ControlsCommand;
-use crate::controls::maker_checker::Approval;
-use crate::emissions::EmissionsCommand;
-use crate::entry::{Chunk, Entry, Genesis, Manifest, OpeningBooks};
-use crate::freeze::FreezeCommand;
-use crate::holder::HolderCommand;
-use crate::inclusive::InclusiveCommand;
-use crate::ledger::Ledger;
-use crate::lock::LockCommand;
-use crate::parameters::Setting;
-use crate::pledge::{DisclosureCommand, PledgeCommand, PledgeProductCommand};
-use crate::pre_trade::PreTradeCommand;
-use crate::proof::ProofCommand;
-use crate::query::publication::EarlierTotals;
-use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::repo::RepoCommand;
-use crate::roster::RosterCommand;
-use crate::settlement::auction::AuctionNotice;
-use crate::types::{
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
     AccountId, AccountKind, BankId, Date, Fen, FreePosition, InstrumentCode, Price, ProposalId,
     Quantity, Trade, TradeNumber,
 };
+use crate::entry::{Chunk, Entry, Genesis, Manifest, OpeningBooks};
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::topics::cash::{BankEntry, BankReference, Confirmation};
+use crate::topics::cluster::ClusterCommand;
+use crate::topics::compliance::{
+    CarryOverCommand, ComplianceCommand, FileCommand, OffsetCommand, ProvinceCode,
+};
+use crate::topics::controls::ControlsCommand;
+use crate::topics::controls::maker_checker::Approval;
+use crate::topics::emissions::EmissionsCommand;
+use crate::topics::freeze::FreezeCommand;
+use crate::topics::holder::HolderCommand;
+use crate::topics::inclusive::InclusiveCommand;
+use crate::topics::lock::LockCommand;
+use crate::topics::parameters::Setting;
+use crate::topics::pledge::{DisclosureCommand, PledgeCommand, PledgeProductCommand};
+use crate::topics::pre_trade::PreTradeCommand;
+use crate::topics::proof::ProofCommand;
+use crate::topics::query::publication::EarlierTotals;
+use crate::topics::repo::RepoCommand;
+use crate::topics::roster::RosterCommand;
+use crate::topics::settlement::auction::AuctionNotice;
 
 /// A command that a client or the leader submits to the ledger.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -385,7 +385,7 @@ pub enum Command {
     /// Records that a bank has made or received a payment between banks.
     ConfirmInstruction(Confirmation),
     /// Records that a bank statement lists a payment that was booked by hand.
-    MatchPayment(crate::cash::PaymentMatch),
+    MatchPayment(crate::topics::cash::PaymentMatch),
 }
 
 impl Ledger {

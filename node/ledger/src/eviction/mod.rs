@@ -10,34 +10,16 @@
 //! Each table declares its [`Residence`]. Stored responses and the trades of finished days are
 //! evicted in the same steps.
 
-mod archive;
-mod entries;
-mod store;
 mod summaries;
 
 use std::collections::{BTreeMap, VecDeque};
 
-pub(crate) use archive::Archive;
-pub use entries::EntryPage;
-pub(crate) use entries::{Entries, Evictable};
-pub(crate) use store::lost;
-pub use store::{RecordStore, StoredRecords, Visitor};
 pub use summaries::{Summaries, Summary};
 
+use crate::base::types::Date;
 use crate::ledger::Ledger;
-use crate::records::{Marked, RecordKey};
-use crate::types::Date;
-
-/// Which records of a table are in memory, if the ledger has a store.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Residence {
-    /// All records are in memory.
-    Memory,
-    /// The open entries are in memory, with the indexes of all entries. See [`Entries`].
-    WhileOpen,
-    /// Only the changes that the store lacks are in memory. See [`Archive`].
-    Store,
-}
+use crate::records::RecordKey;
+use crate::store::{Marked, RecordStore, Residence};
 
 /// The records that wait for the store before they can be evicted.
 #[derive(Clone, Debug, Default)]
@@ -117,25 +99,3 @@ impl Ledger {
         RecordKey::evictable_in_memory(self)
     }
 }
-
-/// Implements the eviction of a `Table` whose entries are in `$entries`.
-macro_rules! evicts_ended_entries {
-    ($($entries:ident).+, $key:ty, $number:expr) => {
-        const RESIDENCE: $crate::eviction::Residence = $crate::eviction::Residence::WhileOpen;
-
-        fn attach(&mut self, store: &$crate::eviction::RecordStore) {
-            self.$($entries).+.attach(store);
-        }
-
-        fn evict(&mut self, key: $key) {
-            let number: fn($key) -> u64 = $number;
-            self.$($entries).+.evict_if_ended(number(key));
-        }
-
-        fn evictable_in_memory(&self) -> usize {
-            self.$($entries).+.in_memory()
-        }
-    };
-}
-
-pub(crate) use evicts_ended_entries;

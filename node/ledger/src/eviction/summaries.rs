@@ -9,13 +9,14 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use crate::collections::digest::{Digest, HashSum};
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::Stored;
+use crate::base::collections::digest::{Digest, HashSum};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::Stored;
+use crate::base::types::Date;
 use crate::ledger::Ledger;
-use crate::records::{FORMAT, RecordKey};
-use crate::settlement::trade_records::{TradesSummary, trade_keys_through};
-use crate::types::Date;
+use crate::records::RecordKey;
+use crate::store::FORMAT;
+use crate::topics::settlement::trade_records::{TradesSummary, trade_keys_through};
 
 /// The first byte of the key of a day's summary. The date follows.
 const DAY: u8 = 1;

@@ -9,9 +9,9 @@ use super::{
     HolderEvent, InclusiveEvent, InstrumentEvent, LockEvent, ParametersEvent, PledgeEvent,
     PreTradeEvent, ProofEvent, QueryEvent, RepoEvent, RosterEvent, SettlementEvent, Subject,
 };
-use crate::encoding::codec::{CorruptRecord, Problem, Reader, Writer};
-use crate::encoding::stored::Stored;
-use crate::types::LedgerTime;
+use crate::base::encoding::codec::{CorruptRecord, Problem, Reader, Writer};
+use crate::base::encoding::stored::Stored;
+use crate::base::types::LedgerTime;
 
 /// The format tag (first byte) of an event without a salt.
 const PLAIN: u8 = 1;
@@ -56,8 +56,8 @@ macro_rules! topic_events {
         }
 
         const _: () = {
-            use $crate::encoding::codec::{Problem, Reader, Writer};
-            use $crate::encoding::stored::Stored;
+            use $crate::base::encoding::codec::{Problem, Reader, Writer};
+            use $crate::base::encoding::stored::Stored;
 
             impl $name {
                 pub(crate) const NUMBERS: &[u8] = &[$($number,)+];

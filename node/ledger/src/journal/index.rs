@@ -2,10 +2,10 @@
 //! history of one account or trade would have to scan whole days.
 
 use super::{EventKind, Subject};
-use crate::cash::CashEvent;
+use crate::base::types::{Date, Trade, TradeNumber};
 use crate::ledger::Ledger;
-use crate::settlement::SettlementEvent;
-use crate::types::{Date, Trade, TradeNumber};
+use crate::topics::cash::CashEvent;
+use crate::topics::settlement::SettlementEvent;
 
 impl Ledger {
     /// Returns the index keys for the trades that an event affects. They are used in addition to

@@ -1,8 +1,8 @@
 //! Double-entry postings. Every change of allowances or money is a list of postings that sum to
 //! zero per instrument and per bank.
 
-use crate::encoding::stored::{stored_enum, stored_numbers};
-use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
+use crate::base::encoding::stored::{stored_enum, stored_numbers};
+use crate::base::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 
 /// One part of an account's holding of an instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,7 +3,7 @@
 //!
 //! The salt is part of the event, so only readers who may see the event know it.
 
-use crate::collections::sha256::Sha256;
+use crate::base::collections::sha256::Sha256;
 
 /// Length of an event's salt, in bytes.
 pub(crate) const SALT_BYTES: usize = 16;
@@ -51,7 +51,7 @@ mod tests {
     /// The expected values were computed with Python: `hmac.new(key, number, "sha256")`.
     #[test]
     fn an_event_gets_what_other_programs_compute() {
-        let hex = |bytes: &[u8]| crate::collections::digest::Hex(bytes).to_string();
+        let hex = |bytes: &[u8]| crate::base::collections::digest::Hex(bytes).to_string();
         let mut salt = Salt::default();
         assert_eq!(hex(&salt.of_event(1)), NO_SALT);
         salt.set(&std::array::from_fn(|at| at as u8));

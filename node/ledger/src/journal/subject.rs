@@ -1,12 +1,12 @@
 //! Event subjects: the keys under which the store indexes an event.
 
-use crate::holder::HolderEvent;
-use crate::inclusive::PlatformId;
+use crate::base::types::{AccountId, BankId, Date, InstrumentCode, PledgeId, TradeNumber};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
-use crate::repo::RepoId;
-use crate::settlement::SettlementEvent;
-use crate::types::{AccountId, BankId, Date, InstrumentCode, PledgeId, TradeNumber};
+use crate::topics::holder::HolderEvent;
+use crate::topics::inclusive::PlatformId;
+use crate::topics::repo::RepoId;
+use crate::topics::settlement::SettlementEvent;
 
 /// An account, instrument, day or other object whose history includes an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,7 +1,7 @@
 //! The Merkle tree over all events (RFC 6962). Its root hash depends on every event and on their
 //! order. The ledger stores only the hashes along the tree's right edge, which is enough to append.
 
-use crate::collections::sha256::Sha256;
+use crate::base::collections::sha256::Sha256;
 
 /// Returns the leaf hash of an event's bytes.
 #[must_use]
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     fn hex(bytes: &[u8]) -> String {
-        crate::collections::digest::Hex(bytes).to_string()
+        crate::base::collections::digest::Hex(bytes).to_string()
     }
 
     /// Computes the root as RFC 6962, section 2.1, defines it.

@@ -5,20 +5,19 @@
 //! holds several responses after one header.
 
 use super::kinds::record;
-use crate::balances::records::{read_cash, read_holding, write_cash, write_holding};
-use crate::encoding::codec::{Problem, Reader, Writer, known};
-use crate::encoding::stored::Stored;
-use crate::encoding::trades::{status_from_number, status_number};
-use crate::inclusive::InclusiveReceipt;
+use crate::base::encoding::codec::{Problem, Reader, Writer, known};
+use crate::base::encoding::stored::Stored;
+use crate::base::encoding::trades::{status_from_number, status_number};
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen, LedgerTime, ProposalId, Quantity, TradeNumber};
 use crate::ledger::Ledger;
-use crate::message::Message;
 use crate::receipt::{Answer, DaySummary, Receipt, TradeResult};
-use crate::records::FORMAT;
-use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES};
-use crate::rejection::{Reason, Rejection};
 use crate::requests::index::RequestKey;
-use crate::settlement::day_records::{read_state, state_number};
-use crate::types::{AccountId, BankId, Fen, LedgerTime, ProposalId, Quantity, TradeNumber};
+use crate::store::{FORMAT, Marked, Record, TYPICAL_RECORD_BYTES};
+use crate::topics::balances::records::{read_cash, read_holding, write_cash, write_holding};
+use crate::topics::inclusive::InclusiveReceipt;
+use crate::topics::settlement::day_records::{read_state, state_number};
 
 /// A response, with the identity of the request that produced it.
 pub(crate) struct StoredAnswer {

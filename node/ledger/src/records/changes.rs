@@ -2,10 +2,10 @@
 
 use super::dirty::SortedKeys;
 use super::kinds::{RecordKey, record};
-use crate::encoding::codec::Writer;
+use crate::base::encoding::codec::Writer;
+use crate::base::types::AccountId;
 use crate::eviction::Summary;
 use crate::ledger::{Ledger, READ_AHEAD};
-use crate::types::AccountId;
 
 /// Changed records in key order, in one contiguous buffer.
 #[derive(Clone, Debug, Default)]

@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 
 use super::kinds::{RecordKey, record};
-use crate::collections::dense_set::DenseSet;
-use crate::inclusive::InclusiveAccountId;
-use crate::types::{AccountId, BankId, Date};
+use crate::base::collections::dense_set::DenseSet;
+use crate::base::types::{AccountId, BankId, Date};
+use crate::topics::inclusive::InclusiveAccountId;
 
 /// A set of record keys.
 #[derive(Clone, Debug, Default)]

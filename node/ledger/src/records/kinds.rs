@@ -17,11 +17,12 @@
 //! 128, and are never removed. A later decision, such as the approval of a surrender, updates the
 //! existing record.
 
-use super::rows::kinds;
-use super::table::{Key, Kind, Record};
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::eviction::{RecordStore, Residence};
+use super::key_enum::kinds;
+use crate::base::encoding::codec::{Problem, Reader, Writer};
 use crate::ledger::Ledger;
+use crate::store::{Key, Kind, Record, RecordStore, Residence};
+use crate::topics::*;
+use crate::{journal, replay, requests};
 
 kinds! {
     1 cluster::Genesis;

@@ -4,13 +4,13 @@ use std::cmp::Ordering;
 
 use super::kinds::{RecordKey, record};
 use super::seal::Sums;
-use super::table::Marked;
-use crate::collections::digest::{Hex, record_hash};
-use crate::encoding::codec::{CorruptRecord, Problem};
-use crate::eviction::{RecordStore, Summaries};
+use crate::base::collections::digest::record_hash;
+use crate::base::encoding::codec::{CorruptRecord, Problem};
+use crate::base::types::Date;
+use crate::eviction::Summaries;
 use crate::ledger::Ledger;
 use crate::requests::index::RequestIndex;
-use crate::types::Date;
+use crate::store::{Marked, RecordStore, corrupt};
 
 /// Rebuilds a ledger from its records, which must be added in key order.
 #[derive(Debug, Default)]
@@ -165,9 +165,4 @@ impl Ledger {
 /// traced to a more specific record.
 pub(crate) fn corrupt_day(date: Date, problem: Problem) -> CorruptRecord {
     corrupt(&RecordKey::from(record::Day(date)).to_bytes(), problem)
-}
-
-pub(crate) fn corrupt(key: &[u8], problem: Problem) -> CorruptRecord {
-    let key = Hex(key).to_string();
-    CorruptRecord { key, problem }
 }

@@ -3,44 +3,44 @@
 //! Before version 16 of the rules, a message is stored as its sentence, which is never empty. From
 //! version 16, an empty sentence is followed by the message's id and its arguments.
 
-use crate::encoding::codec::{Problem, Reader, Writer, known};
-use crate::encoding::stored::Stored;
+use crate::base::encoding::codec::{Problem, Reader, Writer, known};
+use crate::base::encoding::stored::Stored;
+use crate::base::message::{Argument, Form, Message, Template};
+use crate::base::rejection::Rejection;
 use crate::ledger::Ledger;
-use crate::message::{Argument, Form, Message, Template};
-use crate::rejection::Rejection;
 use crate::replay::OldRule;
 
 /// Iterates over the templates of all messages that the ledger can store.
 pub fn templates() -> impl Iterator<Item = &'static Template> {
     const TABLES: &[&[&Template]] = &[
-        crate::amount::messages::ALL,
-        crate::cash::messages::ALL,
-        crate::cluster::messages::ALL,
+        crate::base::amount::messages::ALL,
+        crate::topics::cash::messages::ALL,
+        crate::topics::cluster::messages::ALL,
         crate::command::messages::ALL,
-        crate::compliance::messages::ALL,
-        crate::controls::messages::ALL,
-        crate::emissions::messages::ALL,
+        crate::topics::compliance::messages::ALL,
+        crate::topics::controls::messages::ALL,
+        crate::topics::emissions::messages::ALL,
         crate::faults::messages::ALL,
-        crate::freeze::messages::ALL,
-        crate::history::messages::ALL,
-        crate::holder::messages::ALL,
-        crate::inclusive::messages::ALL,
-        crate::instrument::messages::ALL,
-        crate::lock::messages::ALL,
-        crate::roster::messages::ALL,
-        crate::outflow::messages::ALL,
-        crate::parameters::messages::ALL,
-        crate::pledge::messages::ALL,
-        crate::pre_trade::messages::ALL,
-        crate::proof::messages::ALL,
-        crate::query::messages::ALL,
-        crate::rejection::messages::ALL,
-        crate::repo::messages::ALL,
+        crate::topics::freeze::messages::ALL,
+        crate::topics::history::messages::ALL,
+        crate::topics::holder::messages::ALL,
+        crate::topics::inclusive::messages::ALL,
+        crate::topics::instrument::messages::ALL,
+        crate::topics::lock::messages::ALL,
+        crate::topics::roster::messages::ALL,
+        crate::topics::outflow::messages::ALL,
+        crate::topics::parameters::messages::ALL,
+        crate::topics::pledge::messages::ALL,
+        crate::topics::pre_trade::messages::ALL,
+        crate::topics::proof::messages::ALL,
+        crate::topics::query::messages::ALL,
+        crate::base::rejection::messages::ALL,
+        crate::topics::repo::messages::ALL,
         crate::requests::messages::ALL,
         crate::rules::messages::ALL,
-        crate::settlement::messages::ALL,
-        crate::uscc::messages::ALL,
-        crate::validation::messages::ALL,
+        crate::topics::settlement::messages::ALL,
+        crate::base::uscc::messages::ALL,
+        crate::base::validation::messages::ALL,
     ];
     TABLES.iter().copied().flatten().copied()
 }
@@ -119,7 +119,7 @@ impl Argument {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::{Date, Fen, InstrumentCode};
+    use crate::base::types::{Date, Fen, InstrumentCode};
 
     fn example(kind: &str) -> Argument {
         match kind {
@@ -127,7 +127,7 @@ mod tests {
             "Yuan" => Argument::Yuan(Fen(-1)),
             "Day" => Argument::Day(Date::from_yyyymmdd(20_211_216).unwrap()),
             "Instrument" => Argument::Instrument(InstrumentCode::CCER),
-            "Phrase" => Argument::Phrase(crate::lock::messages::claim(7_u64)),
+            "Phrase" => Argument::Phrase(crate::topics::lock::messages::claim(7_u64)),
             _ => Argument::Text("湖北: {account}".to_owned()),
         }
     }

@@ -6,11 +6,11 @@
 use super::changes::Changes;
 use super::dirty::DirtySet;
 use super::kinds::{RecordKey, record};
-use crate::collections::digest::{Digest, HashSum, hash_of};
-use crate::encoding::codec::Writer;
-use crate::eviction::Residence;
+use crate::base::collections::digest::{Digest, HashSum, hash_of};
+use crate::base::encoding::codec::Writer;
+use crate::base::types::AccountId;
 use crate::ledger::{Ledger, READ_AHEAD};
-use crate::types::AccountId;
+use crate::store::Residence;
 
 /// The digest sums, and the sets of changed records.
 #[derive(Clone, Debug, Default)]

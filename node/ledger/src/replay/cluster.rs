@@ -1,8 +1,8 @@
 //! Earlier rules for the cluster, and the migrations that an activation of rules performs.
 
-use crate::cluster::{Topology, messages};
+use crate::base::rejection::{Reason, Rejection};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
+use crate::topics::cluster::{Topology, messages};
 
 impl Ledger {
     /// Converts the stored state for a version of the rules that has just been activated.

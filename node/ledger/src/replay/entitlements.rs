@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use super::record;
-use crate::compliance::{Entitlement, EntryFilter, SurrenderState};
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
 use crate::ledger::Ledger;
-use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::topics::compliance::{Entitlement, EntryFilter, SurrenderState};
 
 impl Ledger {
     pub(crate) fn entitlement_from_entries(
@@ -71,7 +71,10 @@ impl Ledger {
         keys.extend(self.replay.final_allocations.keys().copied());
         for (account, instrument) in keys {
             let entitlement = self.entitlement_from_entries(account, instrument);
-            self.put(crate::compliance::record::Entitlement(account, instrument), entitlement);
+            self.put(
+                crate::topics::compliance::record::Entitlement(account, instrument),
+                entitlement,
+            );
             if self.replay.withheld.contains_key(&(account, instrument)) {
                 self.remove(record::Withheld(account, instrument));
             }

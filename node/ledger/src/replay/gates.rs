@@ -3,13 +3,13 @@
 //! Released leaders kept such commands out of the log, so the ledger needs almost no gates.
 
 use super::OldRule;
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
 use crate::ledger::Ledger;
-use crate::message::Message;
-use crate::rejection::{Reason, Rejection};
 use crate::rules::messages;
 
 // No log can produce this message, but a released message stays declared.
-const _: fn() -> Message = crate::holder::messages::rename_needs_later_rules;
+const _: fn() -> Message = crate::topics::holder::messages::rename_needs_later_rules;
 
 impl Ledger {
     /// Rejects an auction trade before version 9 of the rules.

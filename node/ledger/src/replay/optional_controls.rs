@@ -1,10 +1,10 @@
 //! Before version 17 of the rules, officers could switch the controls off, and they began off.
 
 use super::record;
+use crate::base::types::Date;
 use crate::ledger::Ledger;
-use crate::parameters::{Controls, ParameterName as Name, Scope, Setting, Value};
 use crate::rules::SAFE_BY_DEFAULT;
-use crate::types::Date;
+use crate::topics::parameters::{Controls, ParameterName as Name, Scope, Setting, Value};
 
 impl Ledger {
     /// Returns whether `strict` controls are in force today, by ledger time.

@@ -3,9 +3,9 @@
 //! A cell needs no entry here if its condition or its purpose was introduced together with it.
 
 use super::OldRule;
-use crate::holder::Restricted;
 use crate::ledger::Ledger;
-use crate::outflow::{Cell, Condition, Purpose, Stage};
+use crate::topics::holder::Restricted;
+use crate::topics::outflow::{Cell, Condition, Purpose, Stage};
 
 impl Ledger {
     /// Returns whether the rules in force lack a cell, whose condition therefore blocks nothing.

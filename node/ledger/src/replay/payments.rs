@@ -4,9 +4,9 @@
 //! reversed trade. The instructions of those days still include them.
 
 use super::{OldRule, record};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::types::{AccountId, BankId, Fen};
 use crate::ledger::Ledger;
-use crate::types::{AccountId, BankId, Fen};
 
 /// The payment of one leg.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ impl Ledger {
     pub(super) fn adopt_interbank_positions(&mut self) {
         let positions = self.all_banks().iter().map(|(id, bank)| (id, bank.books.interbank));
         for (bank, position) in positions.filter(|(_, it)| it.0 != 0).collect::<Vec<_>>() {
-            self.put(crate::cash::record::InstructedInterbank(bank), position);
+            self.put(crate::topics::cash::record::InstructedInterbank(bank), position);
         }
     }
 }

@@ -1,8 +1,8 @@
 //! The rejections of a repo's leg that stated a party's balance.
 
-use crate::rejection::{Reason, Rejection};
-use crate::repo::{Repo, messages};
-use crate::types::{AccountId, BankId, Fen, Quantity};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen, Quantity};
+use crate::topics::repo::{Repo, messages};
 
 impl Repo {
     pub(crate) fn shortage_of_allowances(&self, giver: AccountId, held: Quantity) -> Rejection {

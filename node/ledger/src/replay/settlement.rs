@@ -1,11 +1,11 @@
 //! Earlier rules for held trades and objections.
 
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, DayState, HeldReason, LedgerTime, Trade, TradeStatus};
 use crate::ledger::Ledger;
 use crate::receipt::TradeResult;
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::day::Day;
-use crate::settlement::messages;
-use crate::types::{Date, DayState, HeldReason, LedgerTime, Trade, TradeStatus};
+use crate::topics::settlement::day::Day;
+use crate::topics::settlement::messages;
 
 impl Ledger {
     /// Rejects a retry of held trades after the top-up deadline.

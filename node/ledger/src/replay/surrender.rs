@@ -1,11 +1,11 @@
 //! Earlier rules for the vintages and the deadline of a surrender.
 
-use crate::calendar::beijing_day_end;
-use crate::compliance::{ComplianceYear, Obligation, SurrenderState, messages};
+use crate::base::calendar::beijing_day_end;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, InstrumentCode};
 use crate::ledger::Ledger;
-use crate::parameters::Vintages;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{Date, InstrumentCode};
+use crate::topics::compliance::{ComplianceYear, Obligation, SurrenderState, messages};
+use crate::topics::parameters::Vintages;
 
 impl ComplianceYear {
     /// Returns the vintages that could be surrendered for this year before parameters named them.

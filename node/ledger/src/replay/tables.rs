@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::RepoPayment;
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity};
 use crate::claims::{ClaimCheck, Claimant};
-use crate::records::tables;
-use crate::types::{AccountId, Date, InstrumentCode, Quantity};
+use crate::store::tables;
 
 tables! {
-    ReplayTables in replay;
+    pub(super) ReplayTables in replay;
 
     /// The payment for a repo leg. `day` counts settlement days from 1, and selects the day whose
     /// payment instructions include this payment.

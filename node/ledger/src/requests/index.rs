@@ -8,7 +8,7 @@
 
 use hashbrown::HashTable;
 
-use crate::collections::sha256::Sha256;
+use crate::base::collections::sha256::Sha256;
 
 /// Number of hash tables. Many small tables grow at different times, so no single rehash takes
 /// long.

@@ -14,17 +14,17 @@ pub(crate) use responses::Answers;
 
 use std::ops::{Range, RangeInclusive};
 
-use crate::calendar::DAY_MS;
-use crate::encoding::codec::Problem;
+use crate::base::calendar::DAY_MS;
+use crate::base::encoding::codec::Problem;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::LedgerTime;
 use crate::entry::Request;
 use crate::ledger::Ledger;
 use crate::receipt::Answer;
 use crate::records::answer::{SHARED_FORMAT, StoredAnswer, head};
-use crate::records::{FORMAT, Marked, Opens, record_keys};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
 use crate::requests::index::RequestKey;
-use crate::types::LedgerTime;
+use crate::store::{FORMAT, Marked, Opens, record_keys};
 
 /// How long responses are stored, in ledger time: 30 days.
 pub const ANSWER_RETENTION_MS: i64 = 30 * DAY_MS;

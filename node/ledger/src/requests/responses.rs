@@ -7,11 +7,11 @@ use std::ops::Range;
 use super::index::{RequestIndex, RequestKey};
 use super::record;
 use super::usage::Usage;
-use crate::encoding::codec::Writer;
-use crate::eviction::{RecordStore, lost};
+use crate::base::encoding::codec::Writer;
+use crate::base::types::LedgerTime;
+use crate::records::RecordKey;
 use crate::records::answer::StoredAnswer;
-use crate::records::{Marked, Opens, RecordKey};
-use crate::types::LedgerTime;
+use crate::store::{Marked, Opens, RecordStore, lost};
 
 /// The stored responses. They stay encoded, because a response is rarely read again.
 #[derive(Clone, Debug, Default)]

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::ANSWER_RETENTION_MS;
-use crate::calendar::DAY_MS;
+use crate::base::calendar::DAY_MS;
+use crate::base::types::LedgerTime;
 use crate::ledger::Ledger;
-use crate::types::LedgerTime;
 
 /// Responses are counted in periods of one day.
 const PERIOD_MS: i64 = DAY_MS;

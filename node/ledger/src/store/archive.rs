@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ops::{ControlFlow, RangeInclusive};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use super::store::decode;
+use super::stored_records::decode;
 use super::{RecordStore, Residence, lost};
-use crate::encoding::codec::Reader;
-use crate::encoding::stored::Stored;
-use crate::records::{Kind, RecordKey, Removable, Table, corrupt};
+use crate::base::encoding::codec::Reader;
+use crate::base::encoding::stored::Stored;
+use crate::records::RecordKey;
+use crate::store::{Kind, Removable, Table, corrupt};
 
 /// Number of decoded values that a table keeps. Reviewing a compliance file searches the same few
 /// parts for each of its rows, and decoding a part takes much longer than searching it.

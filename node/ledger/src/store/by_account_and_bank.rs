@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::ops::Deref;
 
-use crate::records::{Key, Removable, Table};
-use crate::types::{AccountId, BankId};
+use crate::base::types::{AccountId, BankId};
+use crate::store::{Key, Removable, Table};
 
 /// Values by account and bank, with an index by bank. It dereferences to the map of values.
 #[derive(Clone, Debug)]

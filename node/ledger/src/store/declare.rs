@@ -1,7 +1,10 @@
 //! The macros with which a topic declares its tables and its kinds of record.
 
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::types::{AccountId, BankId, Date, FreezeId, InstrumentCode, PledgeId, ProposalId};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::types::{
+    AccountId, BankId, Date, FreezeId, InclusiveAccountId, InstrumentCode, PlatformId, PledgeId,
+    ProposalId, RepoId, VoucherId,
+};
 
 /// A component of a key. Its encoding has a fixed length and sorts in the same order as its values.
 pub(crate) trait KeyPart: Copy {
@@ -39,17 +42,18 @@ parts! {
     ProposalId, 8: |id, writer| writer.u64(id.0), |reader| reader.u64().map(Self);
     PledgeId, 8: |id, writer| writer.u64(id.0), |reader| reader.u64().map(Self);
     FreezeId, 8: |id, writer| writer.u64(id.0), |reader| reader.u64().map(Self);
-    crate::repo::RepoId, 8: |id, writer| writer.u64(id.0), |reader| reader.u64().map(Self);
-    crate::inclusive::InclusiveAccountId, 4:
+    RepoId, 8: |id, writer| writer.u64(id.0), |reader| reader.u64().map(Self);
+    InclusiveAccountId, 4:
         |id, writer| writer.u32(id.0), |reader| reader.u32().map(Self);
-    crate::inclusive::VoucherId, 4:
+    VoucherId, 4:
         |id, writer| writer.u32(id.0), |reader| reader.u32().map(Self);
-    crate::inclusive::PlatformId, 2:
+    PlatformId, 2:
         |id, writer| writer.u16(id.0), |reader| reader.u16().map(Self);
 }
 
 /// Declares a topic's state: a struct whose tables only the topic can name, and a kind of record for
-/// each row. A row has this form:
+/// each row. The first line gives the tables' visibility, the struct and the ledger's field. A row has
+/// this form:
 ///
 /// ```text
 /// Name(part: Type) [[, also] in field: Type] [, format N] [, unless default] [, by hand];
@@ -66,7 +70,7 @@ parts! {
 /// `Recorded` or `Shared`, so that a fork of the ledger need not copy it.
 macro_rules! tables {
     (
-        $tables:ident in $topic:ident;
+        $vis:vis $tables:ident in $topic:ident;
         $(
             $(#[$doc:meta])*
             $name:ident($($part:ident: $type:ty),*)
@@ -81,18 +85,18 @@ macro_rules! tables {
         /// The topic's state. Other topics reach it only through the topic's functions.
         #[derive(Clone, Debug, Default)]
         pub(crate) struct $tables {
-            $($(pub(in crate::$topic) $field: $crate::records::Recorded<$table>,)?)+
-            $($($(#[$other_doc])* pub(in crate::$topic) $other: $other_type,)+)?
+            $($($vis $field: $crate::store::Recorded<$table>,)?)+
+            $($($(#[$other_doc])* $vis $other: $other_type,)+)?
         }
 
-        impl $crate::collections::shared::Share for $tables {
+        impl $crate::base::collections::shared::Share for $tables {
             fn share(&mut self) {
                 $($(self.$field.share();)?)+
                 $($(self.$other.share();)+)?
             }
         }
 
-        $crate::records::record_keys!($($(#[$doc])* $name($($part: $type),*);)+);
+        $crate::store::record_keys!($($(#[$doc])* $name($($part: $type),*);)+);
 
         $(
             $(tables!(@table $name, $topic.$field: $table);)?
@@ -101,14 +105,14 @@ macro_rules! tables {
         )+
     };
     (@table $name:ident, $topic:ident.$field:ident: $table:ty) => {
-        impl $crate::records::TableRecord for record::$name {
+        impl $crate::store::TableRecord for record::$name {
             type Table = $table;
 
             fn table(ledger: &$crate::Ledger) -> &$table {
                 &ledger.$topic.$field
             }
 
-            fn table_mut(ledger: &mut $crate::Ledger) -> &mut $crate::records::Recorded<$table> {
+            fn table_mut(ledger: &mut $crate::Ledger) -> &mut $crate::store::Recorded<$table> {
                 &mut ledger.$topic.$field
             }
         }
@@ -117,10 +121,9 @@ macro_rules! tables {
     (@record $name:ident $(, format $format:literal)? $(, unless $default:ident)?) => {
         const _: () = {
             use $crate::Ledger;
-            use $crate::encoding::codec::{Problem, Reader, Writer};
-            use $crate::encoding::stored::Stored;
-            use $crate::eviction::{RecordStore, Residence};
-            use $crate::records::{Marked, Record, Table, TableRecord};
+            use $crate::base::encoding::codec::{Problem, Reader, Writer};
+            use $crate::base::encoding::stored::Stored;
+            use $crate::store::{Marked, Record, RecordStore, Residence, Table, TableRecord};
 
             impl Record for record::$name {
                 const RESIDENCE: Residence =
@@ -171,7 +174,7 @@ macro_rules! tables {
             }
         };
     };
-    (@format) => { $crate::records::FORMAT };
+    (@format) => { $crate::store::FORMAT };
     (@format $format:literal) => { $format };
 }
 
@@ -181,8 +184,8 @@ macro_rules! record_keys {
         /// The key types of this topic's records.
         pub(crate) mod record {
             #[allow(unused_imports, reason = "a key may have no parts")]
-            use {super::*, $crate::records::KeyPart};
-            use $crate::encoding::codec::{Problem, Reader, Writer};
+            use {super::*, $crate::store::KeyPart};
+            use $crate::base::encoding::codec::{Problem, Reader, Writer};
 
             $(
                 $(#[$doc])*
@@ -195,7 +198,7 @@ macro_rules! record_keys {
                     clippy::unused_unit,
                     reason = "a key may have one part or no parts"
                 )]
-                impl $crate::records::Key for $name {
+                impl $crate::store::Key for $name {
                     type Numbers = ($($type),*);
                     const BYTES: u32 = 0_u32$(.saturating_add(<$type as KeyPart>::BYTES))*;
 
@@ -223,126 +226,4 @@ macro_rules! record_keys {
     };
 }
 
-/// Generates `RecordKey` from rows of the form `number topic::Name;`, in order of number. The number
-/// is the first byte of every key of the kind, and is never reused.
-macro_rules! kinds {
-    ($($number:literal $topic:ident::$name:ident;)+) => {
-        /// The key types of all topics, for the code that handles records of every kind.
-        pub(super) mod record {
-            $(pub(crate) use crate::$topic::record::$name;)+
-        }
-
-        /// The key of any record. Keys compare in the same order as their encoded bytes.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        pub(crate) enum RecordKey {
-            $($name(record::$name),)+
-        }
-
-        $(
-            impl From<record::$name> for RecordKey {
-                fn from(key: record::$name) -> Self {
-                    Self::$name(key)
-                }
-            }
-
-            impl Kind for record::$name {
-                const NUMBER: u8 = $number;
-            }
-        )+
-
-        impl RecordKey {
-            /// Returns the length of the encoded key, in bytes.
-            pub(crate) fn length(self) -> u32 {
-                match self {
-                    $(Self::$name(_) => const { record::$name::BYTES.saturating_add(1) },)+
-                }
-            }
-
-            pub(crate) fn write(self, writer: &mut Writer) {
-                match self {
-                    $(Self::$name(key) => {
-                        writer.u8($number);
-                        key.write_parts(writer);
-                    })+
-                }
-            }
-
-            pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Self, Problem> {
-                let mut reader = Reader::new(bytes);
-                let key = match reader.u8()? {
-                    $($number => Self::$name(Key::read_parts(&mut reader)?),)+
-                    other => return Err(format!("unknown kind {other}")),
-                };
-                reader.finish()?;
-                Ok(key)
-            }
-
-            /// Writes the record's value. Returns `None` and writes nothing if the record does not
-            /// exist.
-            pub(crate) fn write_value(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-                match self {
-                    $(Self::$name(key) => key.write(ledger, writer),)+
-                }
-            }
-
-            /// Loads the record into a ledger that already has all records with smaller keys.
-            pub(crate) fn load(
-                self,
-                ledger: &mut Ledger,
-                value: &[u8],
-                hash: &[u8; 32],
-            ) -> Result<(), Problem> {
-                match self {
-                    $(Self::$name(key) => key.load(ledger, value, hash),)+
-                }
-            }
-
-            /// Returns the approximate size of the key and value, in bytes.
-            pub(crate) fn expected_bytes(self, ledger: &Ledger) -> usize {
-                match self {
-                    $(Self::$name(key) => key.expected_bytes(ledger),)+
-                }
-            }
-
-            pub(crate) fn residence(self) -> Residence {
-                match self {
-                    $(Self::$name(_) => <record::$name as Record>::RESIDENCE,)+
-                }
-            }
-
-            /// Returns the numbers of the kinds that reside in the store, in order.
-            pub(crate) fn archived_kinds() -> Vec<u8> {
-                let kinds = [$(($number, <record::$name as Record>::RESIDENCE),)+].into_iter();
-                kinds.filter(|(_, of)| *of == Residence::Store).map(|(kind, _)| kind).collect()
-            }
-
-            pub(crate) fn attach_all(ledger: &mut Ledger, store: &RecordStore) {
-                $(<record::$name as Record>::attach(ledger, store);)+
-            }
-
-            /// Removes the record from memory if it is finished. The store must have its current
-            /// value.
-            pub(crate) fn evict(self, ledger: &mut Ledger) {
-                match self {
-                    $(Self::$name(key) => key.evict(ledger),)+
-                }
-            }
-
-            pub(crate) fn evictable_in_memory(ledger: &Ledger) -> usize {
-                let counts = [$(<record::$name as Record>::evictable_in_memory(ledger),)+];
-                counts.into_iter().fold(0, usize::saturating_add)
-            }
-
-            /// Iterates over the keys of all records that may exist, in order.
-            pub(crate) fn all(ledger: &Ledger) -> impl Iterator<Item = Self> {
-                let kinds: Vec<Box<dyn Iterator<Item = Self> + '_>> = vec![
-                    $(Box::new(<record::$name as Record>::keys(ledger).map(Self::$name)),)+
-                ];
-                kinds.into_iter().flatten()
-            }
-        }
-    };
-}
-
-pub(super) use kinds;
 pub(crate) use {record_keys, tables};

@@ -3,11 +3,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use super::store::decode;
+use super::stored_records::decode;
 use super::{RecordStore, lost};
-use crate::collections::numbered::Numbers;
-use crate::encoding::codec::CorruptRecord;
-use crate::encoding::stored::Stored;
+use crate::base::collections::numbered::Numbers;
+use crate::base::encoding::codec::CorruptRecord;
+use crate::base::encoding::stored::Stored;
 
 /// An entry that can leave memory once it has ended.
 pub(crate) trait Evictable: Stored + Clone {
@@ -169,3 +169,25 @@ impl<T: Evictable> Entries<T> {
         }
     }
 }
+
+/// Implements the eviction of a `Table` whose entries are in `$entries`.
+macro_rules! evicts_ended_entries {
+    ($($entries:ident).+, $key:ty, $number:expr) => {
+        const RESIDENCE: $crate::store::Residence = $crate::store::Residence::WhileOpen;
+
+        fn attach(&mut self, store: &$crate::store::RecordStore) {
+            self.$($entries).+.attach(store);
+        }
+
+        fn evict(&mut self, key: $key) {
+            let number: fn($key) -> u64 = $number;
+            self.$($entries).+.evict_if_ended(number(key));
+        }
+
+        fn evictable_in_memory(&self) -> usize {
+            self.$($entries).+.in_memory()
+        }
+    };
+}
+
+pub(crate) use evicts_ended_entries;

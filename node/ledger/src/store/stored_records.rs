@@ -1,14 +1,15 @@
 //! Read access to the persisted records.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::ControlFlow;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 
-use crate::encoding::codec::{CorruptRecord, Reader};
-use crate::encoding::stored::Stored;
-use crate::records::{FORMAT, corrupt};
-use crate::settlement::day_store::DayCache;
+use crate::base::collections::digest::Hex;
+use crate::base::encoding::codec::{CorruptRecord, Problem, Reader};
+use crate::base::encoding::stored::Stored;
+use crate::store::FORMAT;
 
 /// Gets the key and the value of each record of a scan, and decides whether the scan continues.
 pub type Visitor<'a> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'a;
@@ -63,14 +64,23 @@ impl<T: StoredRecords> StoredRecords for Arc<RwLock<T>> {
 #[derive(Clone, Debug)]
 pub struct RecordStore {
     pub(crate) records: Arc<dyn StoredRecords>,
-    pub(crate) days: Arc<DayCache>,
+    cache: Arc<OnceLock<Box<dyn Any + Send + Sync>>>,
 }
 
 impl RecordStore {
     /// Creates a handle to `records`.
     #[must_use]
     pub fn new(records: impl StoredRecords + 'static) -> Self {
-        Self { records: Arc::new(records), days: Arc::default() }
+        Self { records: Arc::new(records), cache: Arc::default() }
+    }
+
+    /// Returns the cache of values that were read back, which all clones of the handle share.
+    ///
+    /// # Panics
+    /// Panics if an earlier call asked for another type, because there is only one cache.
+    pub(crate) fn cache<T: Any + Default + Send + Sync>(&self) -> &T {
+        let cache = self.cache.get_or_init(|| Box::new(T::default()));
+        cache.downcast_ref().expect("one type of cache")
     }
 
     /// Returns the bytes of a record that must exist.
@@ -103,4 +113,9 @@ pub(super) fn decode<T: Stored>(key: &[u8], value: &[u8]) -> Result<T, CorruptRe
 #[cold]
 pub(crate) fn lost(corrupt: &CorruptRecord) -> ! {
     panic!("cannot read an evicted record: {corrupt}")
+}
+
+pub(crate) fn corrupt(key: &[u8], problem: Problem) -> CorruptRecord {
+    let key = Hex(key).to_string();
+    CorruptRecord { key, problem }
 }

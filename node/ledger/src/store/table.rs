@@ -15,11 +15,11 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Deref;
 
-use super::kinds::RecordKey;
-use crate::collections::shared::{Share, Shared};
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::eviction::{RecordStore, Residence};
+use crate::base::collections::shared::{Share, Shared};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
 use crate::ledger::Ledger;
+use crate::records::RecordKey;
+use crate::store::{RecordStore, Residence};
 
 /// Typical size of a record's key and value, in bytes.
 pub(crate) const TYPICAL_RECORD_BYTES: usize = 80;
@@ -283,7 +283,7 @@ impl<K: Key<Numbers = ()>, V: Clone> Table<K> for Option<V> {
 /// Implements `Table` for a kind of record that has exactly one value.
 macro_rules! single_value {
     ($record:path: $value:ty) => {
-        impl $crate::records::Table<$record> for $value {
+        impl $crate::store::Table<$record> for $value {
             type Value = Self;
 
             fn get(&self, _: $record) -> Option<&Self> {

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use crate::calendar::{beijing_day_number, day_number};
+use crate::base::calendar::{beijing_day_number, day_number};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::Stored;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, InstrumentCode, Price, Quantity};
+use crate::base::validation::text;
 use crate::claims::{ClaimCheck, Claimant};
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::Stored;
-use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::{GoodsControl, Position, Posting, Subject, topic_events};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::tables;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
-use crate::validation::text;
+use crate::store::tables;
+use crate::topics::holder::account::{overflow, positive_quantity};
 
 /// One instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

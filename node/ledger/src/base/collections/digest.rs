@@ -8,7 +8,7 @@ use std::fmt;
 
 use data_encoding::HEXLOWER;
 
-use crate::collections::sha256::Sha256;
+use crate::base::collections::sha256::Sha256;
 
 /// A digest of a set of records. Two sets have the same digest only if they contain the same
 /// records.

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::segmented::Segmented;
 use super::shared::Share;
-use crate::encoding::codec::Problem;
+use crate::base::encoding::codec::Problem;
 
 /// A gap has at least this many numbers, and ends at a multiple of this number.
 pub(crate) const MIN_GAP: u64 = 100;

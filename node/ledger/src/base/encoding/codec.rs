@@ -1,6 +1,8 @@
 //! The canonical binary encoding: integers are big-endian, and texts and lists have a length
 //! prefix. Each value has exactly one encoding.
 
+use crate::base::types::{Date, InstrumentCode};
+
 /// A stored record that this release cannot decode.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("corrupt record {key}: {problem}")]
@@ -249,6 +251,25 @@ impl<'a> Reader<'a> {
 /// Unwraps an enum value that was decoded from its number, or reports the number as unknown.
 pub(crate) fn known<T>(value: Option<T>, what: &str) -> Result<T, Problem> {
     value.ok_or_else(|| format!("unknown {what}"))
+}
+
+impl Writer {
+    pub(crate) fn date(&mut self, date: Date) {
+        self.u32(date.yyyymmdd());
+    }
+}
+
+impl Reader<'_> {
+    pub(crate) fn date(&mut self) -> Result<Date, Problem> {
+        known(Date::from_yyyymmdd(self.u32()?), "date")
+    }
+
+    pub(crate) fn instrument(&mut self) -> Result<InstrumentCode, Problem> {
+        let bytes: [u8; 8] = self.array()?;
+        let end = bytes.iter().position(|byte| *byte == 0).unwrap_or(bytes.len());
+        let code = std::str::from_utf8(&bytes[..end]).ok().and_then(InstrumentCode::parse);
+        known(code.filter(|code| code.to_bytes() == bytes), "instrument")
+    }
 }
 
 #[cfg(test)]

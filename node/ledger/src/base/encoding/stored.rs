@@ -1,10 +1,10 @@
 //! The `Stored` trait: canonical encodings of the values that make up records and events. Numbers
 //! are varints, and texts and lists have a length prefix.
 
-use crate::encoding::codec::{Problem, Reader, Writer, known};
-use crate::encoding::trades::{read_trade, status_from_number, status_number};
-use crate::formats::{kind_from_number, trade_bytes};
-use crate::types::{
+use crate::base::encoding::codec::{Problem, Reader, Writer, known};
+use crate::base::encoding::trades::{read_trade, status_from_number, status_number};
+use crate::base::formats::{kind_from_number, trade_bytes};
+use crate::base::types::{
     AccountId, AccountKind, BankId, Date, Fen, FreePosition, FreezeId, InstrumentCode, LedgerTime,
     PledgeId, Price, ProposalId, Quantity, Trade, TradeNumber, TradeStatus,
 };
@@ -213,9 +213,9 @@ impl Stored for TradeStatus {
     }
 }
 
-impl Stored for crate::types::TradeKind {
+impl Stored for crate::base::types::TradeKind {
     fn write(&self, writer: &mut Writer) {
-        writer.u8(crate::formats::kind_number(*self));
+        writer.u8(crate::base::formats::kind_number(*self));
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
@@ -226,14 +226,14 @@ impl Stored for crate::types::TradeKind {
 /// Implements `Stored` for an enum without data, as one byte per value.
 macro_rules! stored_numbers {
     ($name:ident, $what:literal: $($variant:ident = $number:literal),+ $(,)?) => {
-        impl $crate::encoding::stored::Stored for $name {
-            fn write(&self, writer: &mut $crate::encoding::codec::Writer) {
+        impl $crate::base::encoding::stored::Stored for $name {
+            fn write(&self, writer: &mut $crate::base::encoding::codec::Writer) {
                 writer.u8(match self { $(Self::$variant => $number,)+ });
             }
 
             fn read(
-                reader: &mut $crate::encoding::codec::Reader<'_>,
-            ) -> Result<Self, $crate::encoding::codec::Problem> {
+                reader: &mut $crate::base::encoding::codec::Reader<'_>,
+            ) -> Result<Self, $crate::base::encoding::codec::Problem> {
                 match reader.u8()? {
                     $($number => Ok(Self::$variant),)+
                     other => Err(format!(concat!("unknown ", $what, " {}"), other)),
@@ -246,15 +246,15 @@ macro_rules! stored_numbers {
 /// Implements `Stored` for a struct, as its fields in the listed order.
 macro_rules! stored_struct {
     ($name:ident: $($field:ident),+ $(,)?) => {
-        impl $crate::encoding::stored::Stored for $name {
-            fn write(&self, writer: &mut $crate::encoding::codec::Writer) {
-                $($crate::encoding::stored::Stored::write(&self.$field, writer);)+
+        impl $crate::base::encoding::stored::Stored for $name {
+            fn write(&self, writer: &mut $crate::base::encoding::codec::Writer) {
+                $($crate::base::encoding::stored::Stored::write(&self.$field, writer);)+
             }
 
             fn read(
-                reader: &mut $crate::encoding::codec::Reader<'_>,
-            ) -> Result<Self, $crate::encoding::codec::Problem> {
-                Ok(Self { $($field: $crate::encoding::stored::Stored::read(reader)?,)+ })
+                reader: &mut $crate::base::encoding::codec::Reader<'_>,
+            ) -> Result<Self, $crate::base::encoding::codec::Problem> {
+                Ok(Self { $($field: $crate::base::encoding::stored::Stored::read(reader)?,)+ })
             }
         }
     };
@@ -279,22 +279,22 @@ macro_rules! stored_enum {
             $($(#[$doc])+ $variant { $($(#[$field_doc])* $field: $type,)* },)+
         }
 
-        impl $crate::encoding::stored::Stored for $name {
-            fn write(&self, writer: &mut $crate::encoding::codec::Writer) {
+        impl $crate::base::encoding::stored::Stored for $name {
+            fn write(&self, writer: &mut $crate::base::encoding::codec::Writer) {
                 match self {
                     $(Self::$variant { $($field,)* } => {
                         writer.u8($number);
-                        $($crate::encoding::stored::Stored::write($field, writer);)*
+                        $($crate::base::encoding::stored::Stored::write($field, writer);)*
                     })+
                 }
             }
 
             fn read(
-                reader: &mut $crate::encoding::codec::Reader<'_>,
-            ) -> Result<Self, $crate::encoding::codec::Problem> {
+                reader: &mut $crate::base::encoding::codec::Reader<'_>,
+            ) -> Result<Self, $crate::base::encoding::codec::Problem> {
                 match reader.u8()? {
                     $($number => Ok(Self::$variant {
-                        $($field: $crate::encoding::stored::Stored::read(reader)?,)*
+                        $($field: $crate::base::encoding::stored::Stored::read(reader)?,)*
                     }),)+
                     other => Err(format!(concat!("unknown ", $what, " {}"), other)),
                 }

@@ -1,8 +1,8 @@
 //! The stored form of a trade and of its status.
 
 use super::codec::{Problem, Reader, known};
-use crate::formats::kind_from_number;
-use crate::types::{
+use crate::base::formats::kind_from_number;
+use crate::base::types::{
     AccountId, BankId, HeldReason, LedgerTime, Price, Quantity, Trade, TradeNumber, TradeStatus,
 };
 

@@ -3,8 +3,8 @@
 use std::fmt;
 
 use super::Message;
-use crate::amount::format_yuan;
-use crate::types::{Date, Fen, InstrumentCode};
+use crate::base::amount::format_yuan;
+use crate::base::types::{Date, Fen, InstrumentCode};
 
 /// The value of a message's argument.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,8 +42,8 @@ pub mod kinds {
     use std::fmt::{Debug, Display};
 
     use super::Argument;
-    use crate::message::Message;
-    use crate::types::{Date, Fen, InstrumentCode, Price};
+    use crate::base::message::Message;
+    use crate::base::types::{Date, Fen, InstrumentCode, Price};
 
     macro_rules! kind {
         ($(#[$doc:meta])* $kind:ident: $($($type:ty),+ => $convert:expr;)+) => {

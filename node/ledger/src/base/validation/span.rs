@@ -1,7 +1,7 @@
 //! Validation of durations that a caller chooses.
 
 use super::messages;
-use crate::rejection::{Reason, Rejection};
+use crate::base::rejection::{Reason, Rejection};
 
 /// Rejects a duration that is zero, negative or longer than `most_ms`.
 pub(crate) fn check(span_ms: i64, most_ms: i64, field: &str) -> Result<(), Rejection> {

@@ -1,7 +1,7 @@
 //! Validation and normalization of the free text that the ledger stores.
 
 use super::messages;
-use crate::rejection::{Reason, Rejection};
+use crate::base::rejection::{Reason, Rejection};
 
 /// Maximum length of a name, document reference or reason, in bytes.
 pub(crate) const LINE_LIMIT: usize = 200;

@@ -1,7 +1,7 @@
 //! An account's money at each of its banks.
 
+use crate::base::types::BankId;
 use crate::receipt::CashBalance;
-use crate::types::BankId;
 
 /// An account's cash balance at each bank. A `SmallVec` would be 8 bytes larger than this enum, and
 /// would not fit in the 128 bytes of [`Balances`](super::Balances).
@@ -56,7 +56,7 @@ impl CashByBank {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::Fen;
+    use crate::base::types::Fen;
 
     #[test]
     fn banks_stay_in_order_and_each_has_its_last_balance() {

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::collections::dense_set::DenseSet;
+use crate::base::collections::dense_set::DenseSet;
 use crate::invariants::{BrokenInvariant, InvariantReport, count, ensure};
 use crate::ledger::Ledger;
-use crate::query::totals::PositionTotals;
 use crate::replay::OldRule;
+use crate::topics::query::totals::PositionTotals;
 
 impl Ledger {
     /// Checks that issued = held + retired for each instrument, and that no position is negative.

@@ -20,12 +20,12 @@ use smallvec::SmallVec;
 
 use self::cash::CashByBank;
 pub(crate) use self::tables::{BalancesTables, record};
-use crate::collections::numbered::Numbered;
+use crate::base::collections::numbered::Numbered;
+use crate::base::types::{AccountId, BankId, InstrumentCode, Quantity};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
-use crate::records::{Marked, Opens};
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, InstrumentCode, Quantity};
+use crate::store::{Marked, Opens};
 
 /// The stored form of an account's holdings and cash. Most accounts hold one instrument and use one
 /// bank. They need no heap allocation and fit in two cache lines.

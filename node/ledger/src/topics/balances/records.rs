@@ -4,11 +4,11 @@
 //! instrument and one bank fits in one SHA-256 block.
 
 use super::{Balances, record};
-use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::types::{AccountId, BankId, Fen, Quantity};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
-use crate::records::{Marked, Record, TYPICAL_RECORD_BYTES};
-use crate::types::{AccountId, BankId, Fen, Quantity};
+use crate::store::{Marked, Record, TYPICAL_RECORD_BYTES};
 
 const FORMAT: u8 = 2;
 /// The format tag of a balances record that has one extra field at its start: the day on which the

@@ -1,15 +1,15 @@
 //! The state of the topic `balances`, and the records that store it.
 
 use super::Balances;
+use crate::base::collections::numbered::Numbered;
+use crate::base::collections::shared::{Share as _, Shared};
+use crate::base::types::AccountId;
 use crate::claims::{ClaimCheck, Claimant};
-use crate::collections::numbered::Numbered;
-use crate::collections::shared::{Share as _, Shared};
-use crate::query::totals::PositionTotals;
-use crate::records::{Marked, Opens, Recorded, tables};
-use crate::types::AccountId;
+use crate::store::{Marked, Opens, Recorded, tables};
+use crate::topics::query::totals::PositionTotals;
 
 tables! {
-    BalancesTables in balances;
+    pub(super) BalancesTables in balances;
 
     /// An account's holdings and cash.
     Balances(account: AccountId), by hand;

@@ -9,11 +9,11 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use super::fee::fee_on;
 use super::record;
+use crate::base::types::{AccountId, Date, Fen};
 use crate::invariants::{BrokenInvariant, ensure};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::settlement::day::Day;
-use crate::types::{AccountId, Date, Fen};
+use crate::topics::settlement::day::Day;
 
 /// A finalization accrues no further day after it has read this many trades. It always accrues two
 /// days, so that a backlog shrinks. Only a registry that charged fees under earlier rules has one.

@@ -1,16 +1,16 @@
 //! Settlement banks and the money they report.
 
 use super::{CashEvent, messages, record};
-use crate::cash::{OwnMoney, positive_amount};
-use crate::encoding::codec::Problem;
-use crate::holder::account::overflow;
+use crate::base::encoding::codec::Problem;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen};
+use crate::base::validation::text;
 use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::Table;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Fen};
-use crate::validation::text;
+use crate::store::Table;
+use crate::topics::cash::{OwnMoney, positive_amount};
+use crate::topics::holder::account::overflow;
 
 /// One settlement bank (结算银行). The money that it must hold is [`Bank::balance`].
 #[derive(Clone, Debug, PartialEq, Eq)]

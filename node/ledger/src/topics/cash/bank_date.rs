@@ -4,15 +4,15 @@
 //! balance, or the bank's correct report for Monday would show a difference.
 
 use super::{CashEvent, messages, record};
-use crate::calendar::day_number;
+use crate::base::calendar::day_number;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{BankId, Date, Fen};
+use crate::base::validation::text;
 use crate::command::Command;
 use crate::entry::Entry;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{BankId, Date, Fen};
-use crate::validation::text;
 
 /// The maximum age of a bank's date, in days. It bounds the number of daily balances that one
 /// payment changes.

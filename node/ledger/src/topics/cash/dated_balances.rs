@@ -2,10 +2,10 @@
 //! can then be compared with the books as they were on the report's date.
 
 use super::record;
-use crate::calendar::{beijing_day_number, day_number};
+use crate::base::calendar::{beijing_day_number, day_number};
+use crate::base::types::{BankId, Date, Fen};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::{BankId, Date, Fen};
 
 impl Ledger {
     /// Stores every bank's balance as today's opening balance, unless today's is already stored.

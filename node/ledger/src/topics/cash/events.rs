@@ -1,7 +1,7 @@
 //! The events of the topic `cash`, and the subjects under which they are indexed.
 
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, TradeNumber};
 use crate::journal::{Subject, topic_events};
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, TradeNumber};
 
 topic_events! {
     CashEvent;

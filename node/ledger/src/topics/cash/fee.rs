@@ -4,18 +4,18 @@ use super::{
     AMOUNT, CashEvent, ControlAccounts, cash_debit_posting, into_control_account, messages, minus,
     out_of_control_account, plus, positive_amount, record,
 };
-use crate::holder::account::overflow;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, DayState, Fen};
+use crate::base::validation::text;
 use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::outflow::Purpose;
-use crate::parameters::Percent;
 use crate::receipt::{CashBalance, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::price::divide_half_up;
-use crate::types::{AccountId, BankId, Date, DayState, Fen};
-use crate::validation::text;
+use crate::topics::holder::account::overflow;
+use crate::topics::outflow::Purpose;
+use crate::topics::parameters::Percent;
+use crate::topics::settlement::price::divide_half_up;
 
 /// The most accounts whose fees one step of a settlement day collects.
 const PAYERS_PER_STEP: usize = 2_000;

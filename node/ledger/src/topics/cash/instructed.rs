@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::cash::record;
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::types::{AccountId, BankId, Date, DayState, Fen, Trade};
 use crate::journal::{CashControl, CashEvent, EventKind, Posting};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Date, DayState, Fen, Trade};
+use crate::topics::cash::record;
 
 /// The account number of the payment line for a bank's control accounts. No holder has it.
 const CONTROL_LINE: AccountId = AccountId(0);

@@ -1,11 +1,11 @@
 //! Payment instructions: the amounts that one bank must pay and receive for a delivered day.
 
-use crate::cash::ControlPayments;
-use crate::collections::sha256::Sha256;
-use crate::formats::count_bytes;
+use crate::base::collections::sha256::Sha256;
+use crate::base::formats::count_bytes;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, DayState, Fen};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Date, DayState, Fen};
+use crate::topics::cash::ControlPayments;
 
 /// An account's net payment at one bank for one day's trades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,11 +4,11 @@
 use std::fmt;
 
 use super::{AMOUNT, BankReference, BookedAs, CashEvent, messages, record};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{BankId, Date, Fen, TradeNumber};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{BankId, Date, Fen, TradeNumber};
 
 /// The most instructions in one list.
 const LIST_LIMIT: usize = 1_000;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::ControlAccounts;
-use crate::freeze::FreezeTarget;
 use crate::invariants::{BrokenInvariant, InvariantReport, count, ensure};
 use crate::ledger::Ledger;
+use crate::topics::freeze::FreezeTarget;
 
 impl Ledger {
     /// Checks that money is conserved.

@@ -1,11 +1,11 @@
 //! Remembers which trade each part of a debt to the reserve comes from, so that reversing the trade
 //! also repays its loan and frees its security.
 
-use crate::cash::record;
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
+use crate::topics::cash::record;
 
 /// The reserve's loan to one party of a trade: money to the buyer, or allowances to the seller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,16 +7,16 @@ use super::{
     CashEvent, ControlAccounts, cash_debit_posting, into_control_account, messages, minus, plus,
     record, release_money, reserve_money,
 };
-use crate::calendar::days_after;
-use crate::encoding::stored::stored_struct;
+use crate::base::calendar::days_after;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
+use crate::base::validation::text;
 use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
-use crate::validation::text;
+use crate::topics::outflow::{Outflow, Purpose};
 
 /// Sale proceeds that are locked at one bank, as security for allowances that an account borrowed
 /// from the reserve.

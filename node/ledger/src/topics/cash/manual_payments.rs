@@ -5,13 +5,13 @@
 
 use super::record::{self, UnmatchedPayment};
 use super::{AMOUNT, BankReference, BookedAs, CashEvent, Payment, messages};
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, Fen, LedgerTime};
 use crate::command::Command;
-use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Date, Fen, LedgerTime};
 
 /// The most amounts in one search, and the most payments that it returns for each amount.
 const AMOUNT_SEARCH_LIMIT: usize = 100;

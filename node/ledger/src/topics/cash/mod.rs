@@ -27,13 +27,13 @@ mod withdrawal;
 
 pub use self::events::CashEvent;
 pub(crate) use self::tables::{CashTables, record};
-use crate::holder::account::overflow;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, Fen, LedgerTime};
 use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::CashBalance;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Date, Fen, LedgerTime};
+use crate::topics::holder::account::overflow;
+use crate::topics::outflow::{Outflow, Purpose};
 pub use bank_date::BankEntry;
 pub use instructed::ControlPayments;
 pub use instructions::{PaymentDay, PaymentInstructions, PaymentLine};

@@ -2,19 +2,19 @@
 //! different callers submit it under different request ids.
 
 use super::{AMOUNT, CashEvent, messages, minus, record};
-use crate::calendar::beijing_date;
-use crate::collections::sha256::Sha256;
+use crate::base::calendar::beijing_date;
+use crate::base::collections::sha256::Sha256;
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::{stored_enum, stored_struct};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen, LedgerTime};
+use crate::base::validation::text;
 use crate::command::Command;
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::{stored_enum, stored_struct};
 use crate::entry::Entry;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::KeyPart;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Fen, LedgerTime};
-use crate::validation::text;
+use crate::store::KeyPart;
 
 /// Maximum length of a normalized bank reference, in bytes.
 pub const BANK_REFERENCE_LIMIT: usize = 64;

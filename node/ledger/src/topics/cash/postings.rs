@@ -1,8 +1,8 @@
 //! Applies a list of postings to the accounts' money and to the banks' control accounts.
 
+use crate::base::types::{BankId, Fen};
 use crate::journal::{CashControl, Posting};
 use crate::ledger::Ledger;
-use crate::types::{BankId, Fen};
 
 impl Ledger {
     /// Returns the sum of all postings to one of a bank's control accounts.

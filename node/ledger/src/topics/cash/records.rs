@@ -2,11 +2,11 @@
 
 use super::bank::BankBooks;
 use super::{ControlAccounts, OpenWithdrawal, OwnMoney, ReportedBalance, record};
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::{Stored, stored_struct};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::{Stored, stored_struct};
+use crate::base::types::Fen;
 use crate::ledger::Ledger;
-use crate::records::{FORMAT, Marked, Record, Table as _, TableRecord as _};
-use crate::types::Fen;
+use crate::store::{FORMAT, Marked, Record, Table as _, TableRecord as _};
 
 stored_struct!(ControlAccounts: fees, reserve, suspense, withdrawn);
 stored_struct!(ReportedBalance: as_of, balance, reported_at);

@@ -1,12 +1,12 @@
 //! Banks' balance reports, and their comparison with the expected balance.
 
 use super::{CashEvent, ReportedBalance, messages, record};
-use crate::calendar::beijing_midnight;
+use crate::base::calendar::beijing_midnight;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{BankId, Date, Fen};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{BankId, Date, Fen};
 
 impl Ledger {
     /// Rejects a withdrawal at a bank whose latest report is below the books, if the parameter

@@ -7,18 +7,18 @@ use super::{
     AMOUNT, CashEvent, ControlAccounts, Credit, cash_credit_posting, cash_debit_posting,
     into_control_account, messages, minus, out_of_control_account, plus, record,
 };
-use crate::cash::bank::from_outside;
-use crate::journal::{CashControl, CashPosition};
-use crate::ledger::Ledger;
-use crate::message::Message;
-use crate::outflow::Purpose;
-use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::delivery::SettlementSupport;
-use crate::types::{
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
     AccountId, BankId, Date, DayState, Fen, HeldReason, Trade, TradeNumber, TradeStatus,
 };
-use crate::validation::text;
+use crate::base::validation::text;
+use crate::journal::{CashControl, CashPosition};
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::topics::cash::bank::from_outside;
+use crate::topics::outflow::Purpose;
+use crate::topics::settlement::delivery::SettlementSupport;
 
 impl Ledger {
     /// Iterates over the accounts' cash debts to the reserve, in order of account and bank.

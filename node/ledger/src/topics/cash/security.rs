@@ -4,17 +4,17 @@
 //! position until the buyer has repaid the debt.
 
 use super::{CashEvent, messages, minus, record};
-use crate::calendar::days_after;
-use crate::compliance::{less_of, more_of};
-use crate::encoding::stored::stored_struct;
+use crate::base::calendar::days_after;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade};
+use crate::base::validation::text;
 use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade};
-use crate::validation::text;
+use crate::topics::compliance::{less_of, more_of};
+use crate::topics::outflow::{Outflow, Purpose};
 
 /// The allowances that secure one account's debt to the reserve at one bank.
 #[derive(Clone, Debug, PartialEq, Eq)]

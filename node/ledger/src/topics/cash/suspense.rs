@@ -5,13 +5,13 @@ use super::{
     AMOUNT, CashEvent, ControlAccounts, cash_credit_posting, into_control_account, messages, minus,
     out_of_control_account, plus, positive_amount,
 };
-use crate::cash::bank::from_outside;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen};
+use crate::base::validation::text;
 use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Receipt};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Fen};
-use crate::validation::text;
+use crate::topics::cash::bank::from_outside;
 
 impl Ledger {
     pub(crate) fn deposit_to_suspense(

@@ -4,17 +4,16 @@ use std::collections::BTreeMap;
 
 use super::bank::Banks;
 use super::{LockedProceeds, OpenWithdrawals, Payment, PaymentKey, Security};
-use crate::cash::ControlPayments;
-use crate::cash::loans::Loan;
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode};
 use crate::claims::{Claim, ClaimCheck, Claimant};
-use crate::eviction::Archive;
 use crate::ledger::Ledger;
-use crate::records::by_account_and_bank::ByAccountAndBank;
-use crate::records::tables;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode};
+use crate::store::by_account_and_bank::ByAccountAndBank;
+use crate::store::{Archive, tables};
+use crate::topics::cash::ControlPayments;
+use crate::topics::cash::loans::Loan;
 
 tables! {
-    CashTables in cash;
+    pub(super) CashTables in cash;
 
     Bank(bank: BankId) in banks: Banks;
     /// The proceeds that a bank has received as pledgee.

@@ -7,17 +7,17 @@ use super::{
     CashEvent, ControlAccounts, OpenWithdrawal, cash_credit_posting, cash_debit_posting,
     into_control_account, messages, minus, plus, record,
 };
-use crate::cluster::Series;
-use crate::collections::number_index::NumberIndex;
-use crate::holder::account::overflow;
+use crate::base::collections::number_index::NumberIndex;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen};
+use crate::base::validation::text;
 use crate::journal::{CashControl, CashPosition, FreezeEvent};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Receipt};
-use crate::records::{Removable, Table};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Fen};
-use crate::validation::text;
+use crate::store::{Removable, Table};
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::overflow;
+use crate::topics::outflow::{Outflow, Purpose};
 
 /// Maximum number of open withdrawals of one account, across all banks.
 pub const OPEN_WITHDRAWALS_LIMIT: usize = 20;

@@ -1,9 +1,9 @@
 //! Commands that change the cluster topology. Operators, registry officers and the leader issue
 //! them.
 
-use crate::cluster::voters::VoterSets;
-use crate::correction::Correction;
+use crate::base::correction::Correction;
 use crate::facts::Facts;
+use crate::topics::cluster::voters::VoterSets;
 
 /// A node that is to join the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use super::{ClusterEvent, Topology, messages, record};
-use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::validation::text;
 use crate::entry::{Genesis, Member};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::{FORMAT, Marked, Record};
-use crate::rejection::{Reason, Rejection};
 use crate::rules::FIRST_RULES;
-use crate::validation::text;
+use crate::store::{FORMAT, Marked, Record};
 
 impl Ledger {
     /// Returns the cluster's genesis, or `None` before the cluster is bootstrapped.

@@ -4,7 +4,7 @@
 //! event's canonical bytes, so its forms are part of the journal's format (`docs/formats.md`).
 
 use super::{ClusterChange, Topology, messages};
-use crate::message::Message;
+use crate::base::message::Message;
 
 impl ClusterChange {
     /// Decodes the note of an event with this change. Returns `None` if the note is empty, a list of

@@ -12,7 +12,7 @@
 //! create them. A journal cannot have gaps, so their ids are event numbers plus an offset.
 
 use super::{Topology, record};
-use crate::collections::numbered::MIN_GAP;
+use crate::base::collections::numbered::MIN_GAP;
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
 

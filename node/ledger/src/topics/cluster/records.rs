@@ -4,12 +4,12 @@
 use std::sync::Arc;
 
 use super::record;
-use crate::cluster::topology::{ClusterMember, Topology};
-use crate::cluster::voters::VoterSets;
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::Stored;
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::Stored;
 use crate::ledger::Ledger;
-use crate::records::{FORMAT, Marked, Record};
+use crate::store::{FORMAT, Marked, Record};
+use crate::topics::cluster::topology::{ClusterMember, Topology};
+use crate::topics::cluster::voters::VoterSets;
 
 fn write_voters(voters: &VoterSets, writer: &mut Writer) {
     let sets: Vec<Vec<u64>> = voters.iter().map(|set| set.iter().copied().collect()).collect();

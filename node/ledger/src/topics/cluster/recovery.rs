@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::messages;
-use crate::cluster::command::Recovery;
-use crate::cluster::rules::{ChangeDescription, TopologyUpdate, require_main_city};
-use crate::cluster::topology::{ClusterChange, OneCity, Standing, Topology};
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
 use crate::ledger::Ledger;
-use crate::message::Message;
-use crate::rejection::{Reason, Rejection};
+use crate::topics::cluster::command::Recovery;
+use crate::topics::cluster::rules::{ChangeDescription, TopologyUpdate, require_main_city};
+use crate::topics::cluster::topology::{ClusterChange, OneCity, Standing, Topology};
 
 fn note(recovery: &Recovery) -> Message {
     let approvers = recovery.approved_by.join(" and ");

@@ -8,13 +8,13 @@
 
 use super::numbering::GapCause;
 use super::{ClusterEvent, messages, record};
-use crate::cluster::topology::Topology;
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::LedgerTime;
+use crate::base::validation::text;
 use crate::entry::Genesis;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::LedgerTime;
-use crate::validation::text;
+use crate::topics::cluster::topology::Topology;
 
 /// Describes the cluster and the backup from which a registry was restored. This record is never
 /// removed.

@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use super::numbering::GapCause;
 use super::{ClusterEvent, messages, record};
-use crate::cluster::command::{ClusterCommand, NodeDescription};
-use crate::cluster::topology::{
-    ClusterChange, ClusterMember, Layout, OneCity, SealedOverride, Standing, Topology,
-};
-use crate::cluster::voters::{VoterSets, sorted};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::{self, OldRule};
-use crate::validation::text;
+use crate::topics::cluster::command::{ClusterCommand, NodeDescription};
+use crate::topics::cluster::topology::{
+    ClusterChange, ClusterMember, Layout, OneCity, SealedOverride, Standing, Topology,
+};
+use crate::topics::cluster::voters::{VoterSets, sorted};
 
 /// Maximum length of a node's name, in bytes.
 const NAME_LIMIT: usize = 64;

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use super::{Restoration, Topology};
 use crate::claims::{ClaimCheck, Claimant};
 use crate::entry::Genesis;
-use crate::records::{Opens, Recorded, tables};
+use crate::store::{Opens, Recorded, tables};
 
 tables! {
-    ClusterTables in cluster;
+    pub(super) ClusterTables in cluster;
 
     /// The cluster as it was bootstrapped.
     Genesis(), by hand;

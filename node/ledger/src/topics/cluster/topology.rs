@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::cluster::voters::{VoterSets, sorted, together};
-use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::types::LedgerTime;
 use crate::entry::Genesis;
 use crate::rules::FIRST_RULES;
-use crate::types::LedgerTime;
+use crate::topics::cluster::voters::{VoterSets, sorted, together};
 
 /// How the members form quorums.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

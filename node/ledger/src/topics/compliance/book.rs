@@ -8,9 +8,9 @@ use super::types::{
     Allocation, Cancellation, CarryOver, ComplianceYear, Emissions, EntryFilter, ProvinceCode,
     Surrender,
 };
-use crate::collections::number_index::NumberIndex;
-use crate::eviction::{Entries, EntryPage, Evictable};
-use crate::types::AccountId;
+use crate::base::collections::number_index::NumberIndex;
+use crate::base::types::AccountId;
+use crate::store::{Entries, EntryPage, Evictable};
 
 /// An entry of a `Book`. The methods return the account and the province under which the entry is
 /// indexed.

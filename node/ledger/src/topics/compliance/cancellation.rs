@@ -3,14 +3,14 @@
 use super::{
     Cancellation, ComplianceEvent, ComplianceReceipt, into_control_account, less_of, minus, record,
 };
-use crate::cluster::Series;
+use crate::base::rejection::Rejection;
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::Rejection;
-use crate::types::{AccountId, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::cluster::Series;
+use crate::topics::outflow::{Outflow, Purpose};
 
 impl Ledger {
     pub(super) fn cancel(

@@ -8,19 +8,19 @@ use super::{
     CarryOver, Compliance, ComplianceCommand, ComplianceEvent, ComplianceReceipt, ComplianceYear,
     QUANTITY, Sector, into_control_account, less_of, messages, minus, more_of, plus, record,
 };
-use crate::calendar::{beijing_day_number, day_number};
-use crate::cluster::Series;
-use crate::holder::account::{overflow, positive_quantity};
-use crate::instrument::from_issuance;
+use crate::base::calendar::{beijing_day_number, day_number};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, DayState, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::day::state_name;
-use crate::types::{AccountId, Date, DayState, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::{overflow, positive_quantity};
+use crate::topics::instrument::from_issuance;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::settlement::day::state_name;
 
 impl Ledger {
     pub(super) fn carry_over(&mut self, asked: &ComplianceCommand) -> Result<Receipt, Rejection> {

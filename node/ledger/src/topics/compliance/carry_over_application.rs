@@ -9,16 +9,16 @@ use super::{
     CarryOver, CarryOverApplication, CarryOverCommand, CarryOverLimit, CarryOverState,
     ComplianceEvent, QUANTITY, into_control_account, less_of, messages, more_of, plus, record,
 };
-use crate::cluster::Series;
-use crate::instrument::from_issuance;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::cluster::Series;
+use crate::topics::instrument::from_issuance;
+use crate::topics::outflow::{Outflow, Purpose};
 
 const ACCOUNT: &str = "account_id";
 

@@ -9,13 +9,13 @@ use super::{
     CARRY_OVERS_PER_ORDER, CarryOverFigures, CarryOverLimit, ComplianceEvent, ComplianceYear,
     QUANTITY, Sector, messages, plus, record,
 };
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, Date, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::parameters::{CarryOverTerms, Vintages};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, AccountKind, Date, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::parameters::{CarryOverTerms, Vintages};
 
 const ACCOUNT: &str = "account_id";
 

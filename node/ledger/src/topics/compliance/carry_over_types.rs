@@ -2,11 +2,11 @@
 
 use super::ProvinceCode;
 use super::book::Entry;
-use crate::correction::Correction;
-use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::correction::Correction;
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 use crate::facts::Facts;
-use crate::outflow::Purpose;
-use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
+use crate::topics::outflow::Purpose;
 
 /// Maximum number of carry-over limits that one command sets. It is also the maximum number of
 /// applications that one command processes.
@@ -62,7 +62,7 @@ pub struct CarryOverFigures {
     /// The quantity of all earlier vintages that the firm held on the cut-off date.
     ///
     /// The ledger cannot check this figure, because it does not store past holdings. The node that
-    /// appends the approval to the log checks it against [`crate::history::held_for_carry_over`].
+    /// appends the approval to the log checks it against [`crate::topics::history::held_for_carry_over`].
     pub held: Quantity,
     /// The firm's net sales according to the exchange's books.
     pub net_sold: Quantity,

@@ -2,12 +2,12 @@
 //! and transfers.
 
 use super::types::{AllocationKind, ComplianceYear, ProvinceCode, TransferCause};
-use crate::correction::Correction;
+use crate::base::correction::Correction;
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity};
 use crate::facts::{Commitment, Facts};
-use crate::holder::Succession;
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::types::{AccountId, Date, InstrumentCode, Quantity};
+use crate::topics::holder::Succession;
+use crate::topics::outflow::{Outflow, Purpose};
 
 /// A command of the yearly compliance cycle, such as an allocation or a surrender.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,11 +4,11 @@
 //! on record for later years. Withheld allowances stay in the province's account.
 
 use super::{ComplianceEvent, ProvinceCode, QUANTITY, messages, record};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
+use crate::base::validation::text::comparable;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, InstrumentCode, Quantity};
-use crate::validation::text::comparable;
 
 /// Maximum number of deduction orders for one firm.
 const DEDUCTIONS_LIMIT: usize = 200;

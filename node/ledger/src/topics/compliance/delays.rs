@@ -6,11 +6,11 @@
 use std::ops::Bound::{Excluded, Unbounded};
 
 use super::record;
-use crate::calendar::{beijing_midnight, day_after};
-use crate::encoding::stored::stored_struct;
+use crate::base::calendar::{beijing_midnight, day_after};
+use crate::base::encoding::stored::stored_struct;
+use crate::base::types::{AccountId, Date, DayState, Trade};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date, DayState, Trade};
 
 /// The facts about settlement at one moment that decide whether a firm is late.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,14 +3,14 @@
 use super::{
     ComplianceEvent, ComplianceReceipt, ComplianceYear, Emissions, ProvinceCode, messages, record,
 };
-use crate::cluster::Series;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, Quantity};
+use crate::base::validation::text;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date, Quantity};
-use crate::validation::text;
+use crate::topics::cluster::Series;
 
 impl Ledger {
     pub(super) fn record_emissions(

@@ -10,15 +10,15 @@ use super::{
     Giver, ProvinceCode, QUANTITY, Surrender, SurrenderState, into_control_account, less_of,
     messages, minus, more_of, plus, record,
 };
-use crate::cluster::Series;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::cluster::Series;
+use crate::topics::outflow::{Outflow, Purpose};
 
 impl Ledger {
     pub(super) fn entrust_surrender(

@@ -4,8 +4,8 @@ use super::{
     AllocationKind, CarryOverLimit, ComplianceYear, FileHeader, FirmRow, InstructionKind,
     OffsetItem, OffsetRefusal, ProvinceCode, Sector, TransferCause,
 };
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity};
 use crate::journal::{Subject, topic_events};
-use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 topic_events! {
     ComplianceEvent;

@@ -2,13 +2,13 @@
 //! that too many were surrendered.
 
 use super::{ComplianceEvent, QUANTITY, Surrender, SurrenderState, messages, minus, more_of, plus};
-use crate::holder::account::positive_quantity;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::Quantity;
+use crate::base::validation::text;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::Quantity;
-use crate::validation::text;
+use crate::topics::holder::account::positive_quantity;
 
 impl Ledger {
     /// Returns `quantity` allowances of an approved surrender to their holder. The surrender keeps

@@ -11,15 +11,15 @@ use super::{
     ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver, QUANTITY, Surrender, SurrenderState,
     less_of, messages, minus, more_of, plus, record,
 };
-use crate::holder::account::positive_quantity;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::journal::Position;
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::holder::account::positive_quantity;
+use crate::topics::outflow::{Outflow, Purpose};
 
 /// Maximum number of unanswered requests in which one firm asks other holders to surrender on its
 /// behalf.

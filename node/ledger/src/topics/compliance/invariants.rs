@@ -7,9 +7,9 @@ use super::{
     AllocationKind, CarryOverState, Compliance, Retired, SurrenderQuantities, SurrenderState,
     YearLine,
 };
+use crate::base::types::{AccountKind, Quantity};
 use crate::invariants::{BrokenInvariant, ensure};
 use crate::ledger::Ledger;
-use crate::types::{AccountKind, Quantity};
 
 impl Ledger {
     /// Checks the invariants of yearly compliance:

@@ -6,10 +6,10 @@
 
 use super::delays::Delays;
 use super::{AllocationKind, ComplianceYear, record};
-use crate::calendar::{beijing_date, beijing_day_end};
+use crate::base::calendar::{beijing_date, beijing_day_end};
+use crate::base::types::{AccountId, Date};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date};
 
 /// Allowances that a firm received only after a surrender deadline.
 pub(super) struct LateArrival {

@@ -53,13 +53,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use self::events::ComplianceEvent;
 pub(crate) use self::tables::{ComplianceTables, record};
-use crate::holder::account::{overflow, positive_quantity};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode, LedgerTime, Quantity};
 use crate::journal::{GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, InstrumentCode, LedgerTime, Quantity};
+use crate::topics::holder::account::{overflow, positive_quantity};
 use book::Book;
 pub use carry_over_limit::CarryOverStanding;
 pub use carry_over_types::{

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::settlement::day::{Day, Slot};
-use crate::settlement::trades::{Away, DayTrades};
-use crate::types::AccountId;
+use crate::base::types::AccountId;
+use crate::topics::settlement::day::{Day, Slot};
+use crate::topics::settlement::trades::{Away, DayTrades};
 
 /// One day's net sales and turnover for each account and vintage, sorted by account and then by
 /// vintage.

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{Compliance, ComplianceYear, ProvinceCode, YearLine};
-use crate::collections::number_index::NumberIndex;
-use crate::types::AccountId;
+use crate::base::collections::number_index::NumberIndex;
+use crate::base::types::AccountId;
 
 /// The totals of the obligations of a group of firms in one year.
 #[derive(Clone, Copy, Debug, Default)]

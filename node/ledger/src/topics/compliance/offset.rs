@@ -12,16 +12,16 @@ use super::{
     ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver, InstructionKind, Offset,
     OffsetCommand, OffsetItem, OffsetRefusal, QUANTITY, Surrender, messages, minus, record,
 };
-use crate::cluster::Series;
-use crate::holder::account::positive_quantity;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, InstrumentCode, Quantity};
+use crate::base::uscc;
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
-use crate::uscc;
-use crate::validation::text;
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::positive_quantity;
 
 const OFFSET: &str = "offset_id";
 

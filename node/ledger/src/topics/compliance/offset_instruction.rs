@@ -5,13 +5,13 @@ use super::{
     ComplianceEvent, ComplianceReceipt, InstructionKind, InstructionState, Offset,
     OffsetInstruction, Surrender, SurrenderState, messages, record,
 };
-use crate::cluster::Series;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::Quantity;
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
-use crate::types::Quantity;
-use crate::validation::text;
+use crate::topics::cluster::Series;
 
 const INSTRUCTION: &str = "instruction_id";
 

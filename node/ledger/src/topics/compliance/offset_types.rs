@@ -3,10 +3,10 @@
 
 use super::book::Entry;
 use super::{ComplianceYear, ProvinceCode};
-use crate::correction::Correction;
-use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::correction::Correction;
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::types::{AccountId, Date, LedgerTime, Quantity};
 use crate::facts::{Commitment, Facts};
-use crate::types::{AccountId, Date, LedgerTime, Quantity};
 
 /// A command about offsets. It comes from a firm, or from the bridge program that connects this
 /// registry to the CCER registry.

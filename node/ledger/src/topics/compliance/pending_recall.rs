@@ -5,14 +5,14 @@
 //! `registered`.
 
 use super::{ComplianceEvent, QUANTITY, messages, record};
-use crate::compliance::{less_of, more_of};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::compliance::{less_of, more_of};
 
 impl Ledger {
     /// Returns the allowances that are still to be recalled from an account, in order of

@@ -1,10 +1,10 @@
 //! What a firm has received, holds and has surrendered for a compliance year.
 
 use super::ComplianceYear;
+use crate::base::types::{AccountId, Date, InstrumentCode, Price, Quantity};
 use crate::ledger::Ledger;
-use crate::parameters::Percent;
 use crate::receipt::Holding;
-use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
+use crate::topics::parameters::Percent;
 
 /// A firm's position for a compliance year today.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,13 +1,13 @@
 //! The assignment of accounts to provinces.
 
 use super::{Compliance, ComplianceEvent, ProvinceCode, messages, record};
-use crate::holder::account::Account;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, AccountKind};
-use crate::validation::text;
+use crate::topics::holder::account::Account;
 
 impl Ledger {
     pub(crate) fn assign_province(

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{ComplianceYear, Emissions, ProvinceCode, Surrender, SurrenderState};
-use crate::calendar::{beijing_date, beijing_day_end, beijing_day_number};
-use crate::collections::shared_log::SharedLog;
-use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
+use crate::base::calendar::{beijing_date, beijing_day_end, beijing_day_number};
+use crate::base::collections::shared_log::SharedLog;
+use crate::base::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// The figures of an entry of emissions or of an approved surrender.
 #[derive(Clone, Copy, Debug)]

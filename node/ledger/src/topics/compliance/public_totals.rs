@@ -11,12 +11,12 @@ use std::collections::BTreeMap;
 
 use super::public_index::{DailyFigures, Figure, YearFigures};
 use super::{ComplianceYear, ProvinceCode};
+use crate::base::types::{Date, InstrumentCode, Quantity};
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
-use crate::query::publication::{ComplianceGroup, ComplianceSummary};
-use crate::query::totals::InstrumentTotals;
 use crate::receipt::Holding;
-use crate::types::{Date, InstrumentCode, Quantity};
+use crate::topics::query::publication::{ComplianceGroup, ComplianceSummary};
+use crate::topics::query::totals::InstrumentTotals;
 
 /// The figures from which a year's published totals are computed, as they were at one moment. The
 /// computation needs no access to the ledger.

@@ -13,13 +13,13 @@
 use std::collections::BTreeSet;
 
 use super::{ComplianceYear, Obligation, Surrender, SurrenderState, record};
-use crate::calendar::{beijing_date, beijing_day_end, days_after};
+use crate::base::calendar::{beijing_date, beijing_day_end, days_after};
+use crate::base::types::{AccountId, Date, LedgerTime};
 use crate::ledger::Ledger;
-use crate::parameters::SurrenderTerms;
 use crate::replay::OldRule;
-use crate::settlement::day::Day;
-use crate::settlement::day_store::EvictedDay;
-use crate::types::{AccountId, Date, LedgerTime};
+use crate::topics::parameters::SurrenderTerms;
+use crate::topics::settlement::day::Day;
+use crate::topics::settlement::day_store::EvictedDay;
 
 /// Identifies an obligation.
 type FirmYear = (AccountId, ComplianceYear);

@@ -9,10 +9,10 @@ use super::{
     Emissions, EntryFilter, Obligation, Offset, OffsetInstruction, ProvinceCode, ProvinceView,
     Retired, Surrender, YearLine, messages,
 };
-use crate::eviction::EntryPage;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, InstrumentCode};
+use crate::store::EntryPage;
 
 macro_rules! pages {
     ($($(#[$doc:meta])+ $page:ident, $read:ident: $book:ident -> $entry:ident;)+) => {$(

@@ -1,9 +1,9 @@
 //! Receipts for the commands of yearly compliance.
 
 use super::types::{Allocation, Cancellation, CarryOver, Emissions, Surrender};
-use crate::encoding::stored::stored_enum;
+use crate::base::encoding::stored::stored_enum;
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
 use crate::receipt::{Holding, Receipt};
-use crate::types::{AccountId, InstrumentCode, Quantity};
 
 stored_enum! {
     /// The result of a compliance command.

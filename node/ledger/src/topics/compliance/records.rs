@@ -11,14 +11,14 @@ use super::{
     CarryOverApplication, CarryOverState, Compliance, InstructionState, Offset, OffsetInstruction,
     record,
 };
-use crate::compliance::InstructionKind;
-use crate::encoding::codec::{Problem, Reader, Writer, known};
-use crate::encoding::stored::{Stored, stored_struct};
-use crate::eviction::{Evictable, evicts_ended_entries};
+use crate::base::encoding::codec::{Problem, Reader, Writer, known};
+use crate::base::encoding::stored::{Stored, stored_struct};
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
-use crate::records::{FORMAT, Marked, Record, RecordKey, Table};
+use crate::records::RecordKey;
+use crate::store::{Evictable, FORMAT, Marked, Record, Table, evicts_ended_entries};
+use crate::topics::compliance::InstructionKind;
 
 impl Stored for ProvinceCode {
     fn write(&self, writer: &mut Writer) {
@@ -196,7 +196,7 @@ books! {
     };
     Offset: offsets, |all, _, entry| {
         all.offsets_by_reference.insert(entry.item.reference.clone(), entry.number);
-        let comparable = crate::validation::text::comparable(&entry.item.reference);
+        let comparable = crate::base::validation::text::comparable(&entry.item.reference);
         all.offsets_by_comparable_reference.entry(comparable).or_insert(entry.number);
     };
     OffsetInstruction: instructions, |all, _, entry| {

@@ -4,10 +4,10 @@
 //! that counted before the correction.
 
 use super::{ComplianceYear, Surrender, SurrenderState, negative, record};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::types::{LedgerTime, Quantity};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::{LedgerTime, Quantity};
 
 /// A quantity that counted as surrendered from its approval until a correction.
 #[derive(Clone, Debug, PartialEq, Eq)]

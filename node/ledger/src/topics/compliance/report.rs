@@ -6,11 +6,11 @@ use super::types::left_of;
 use super::{
     AllocationKind, ComplianceYear, EntryFilter, ProvinceCode, Sector, SurrenderQuantities,
 };
-use crate::calendar::beijing_day_end;
+use crate::base::calendar::beijing_day_end;
+use crate::base::rejection::Rejection;
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity};
 use crate::ledger::Ledger;
-use crate::rejection::Rejection;
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 /// Identifies a firm in a list.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,12 +7,12 @@ use super::{
     Allocation, AllocationKind, ComplianceEvent, ComplianceStep, Surrender, SurrenderState,
     into_control_account, messages, minus, more_of, negative, plus, record,
 };
-use crate::cluster::Series;
-use crate::controls::{AllowanceBooking, AllowanceRecords, UndoneBooking};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
 use crate::journal::{EventKind, GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::topics::cluster::Series;
+use crate::topics::controls::{AllowanceBooking, AllowanceRecords, UndoneBooking};
 
 impl Ledger {
     /// Returns an account's allocations and recalls of an instrument, without reversed entries and

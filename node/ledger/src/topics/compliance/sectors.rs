@@ -2,11 +2,11 @@
 //! quantity that it may carry over.
 
 use super::{ComplianceEvent, Sector, messages, record};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, AccountKind};
-use crate::validation::text;
 
 impl Ledger {
     /// Returns a firm's sectors, sorted. The list is empty if no sectors are recorded for the firm.

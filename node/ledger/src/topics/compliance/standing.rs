@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use super::{ComplianceYear, Obligation, ProvinceCode, Surrender, SurrenderState, messages};
-use crate::calendar::beijing_day_end;
+use crate::base::calendar::beijing_day_end;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// An obligation with the surrenders that count towards it.
 #[derive(Clone, Debug, PartialEq, Eq)]

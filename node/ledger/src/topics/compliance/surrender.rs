@@ -6,16 +6,16 @@ use super::{
     Surrender, SurrenderQuantities, SurrenderState, YearLine, help, into_control_account, less_of,
     messages, minus, more_of, negative, plus, record,
 };
-use crate::cluster::Series;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, DayState, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::parameters::{Percent, Vintages};
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, DayState, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::cluster::Series;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::parameters::{Percent, Vintages};
 
 impl Ledger {
     pub(super) fn apply_surrender(

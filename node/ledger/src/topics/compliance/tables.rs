@@ -9,14 +9,13 @@ use super::{
     CarryOverLimit, Compliance, ComplianceFile, Deduction, EntryFilter, FilePart, ProvinceCode,
     Sector,
 };
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity};
 use crate::claims::{Claim, ClaimCheck, Claimant};
-use crate::eviction::Archive;
 use crate::ledger::Ledger;
-use crate::records::{Opens, tables};
-use crate::types::{AccountId, Date, InstrumentCode, Quantity};
+use crate::store::{Archive, Opens, tables};
 
 tables! {
-    ComplianceTables in compliance;
+    pub(super) ComplianceTables in compliance;
 
     /// The province that an account belongs to.
     Province(account: AccountId), by hand;

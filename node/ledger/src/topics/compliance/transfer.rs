@@ -3,14 +3,14 @@
 use super::{
     ComplianceEvent, ComplianceReceipt, TransferCause, less_of, messages, minus, more_of, plus,
 };
-use crate::holder::Succession;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::journal::Position;
 use crate::ledger::Ledger;
-use crate::outflow::Outflow;
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::holder::Succession;
+use crate::topics::outflow::Outflow;
 
 impl Ledger {
     pub(super) fn transfer(

@@ -1,8 +1,8 @@
 //! Types and entries of yearly compliance. Entries are retained permanently, in order.
 
-use crate::encoding::stored::{stored_enum, stored_numbers};
-use crate::message::{Argument, kinds};
-use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
+use crate::base::encoding::stored::{stored_enum, stored_numbers};
+use crate::base::message::{Argument, kinds};
+use crate::base::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// Administrative division code of a province, two digits (GB/T 2260), e.g. 42 Hubei.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

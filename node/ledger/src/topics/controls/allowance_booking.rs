@@ -1,8 +1,8 @@
 //! Describes the reversible bookings that move allowances, other than issuances and trades.
 
-use crate::compliance::AllocationKind;
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
 use crate::journal::{ComplianceEvent, Event, EventKind, LockEvent, Posting};
-use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::topics::compliance::AllocationKind;
 
 /// A booking of allowances, as a reversal states it for the checker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

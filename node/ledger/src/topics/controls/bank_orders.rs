@@ -1,17 +1,17 @@
 //! A bank's second person, who approves the operations by which the bank gives up security.
 
 use super::{ControlsCommand, ControlsEvent, messages, record};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::BankId;
+use crate::base::validation::text;
 use crate::command::Command;
 use crate::entry::Entry;
-use crate::holder::bank_of;
-use crate::holder::staff::is_staff_member;
 use crate::ledger::Ledger;
-use crate::pledge::{PledgeCommand, PledgeProductCommand};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::BankId;
-use crate::validation::text;
+use crate::topics::holder::bank_of;
+use crate::topics::holder::staff::is_staff_member;
+use crate::topics::pledge::{PledgeCommand, PledgeProductCommand};
 
 fn can_be_ordered(command: &Command) -> bool {
     matches!(

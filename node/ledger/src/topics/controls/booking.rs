@@ -2,12 +2,12 @@
 //! this description with it.
 
 use super::{AllowanceBooking, AllowanceRecords};
-use crate::calendar::beijing_date;
-use crate::cash::BankReference;
+use crate::base::calendar::beijing_date;
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
 use crate::journal::{
     CashControl, CashEvent, Event, EventKind, InstrumentEvent, PledgeEvent, Posting,
 };
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
+use crate::topics::cash::BankReference;
 
 /// The postings of an event that can be reversed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! The events of the topic `controls`, and the subjects under which they are indexed.
 
+use crate::base::types::{BankId, Date, LedgerTime, ProposalId, Trade, TradeNumber};
 use crate::journal::{Subject, topic_events};
-use crate::types::{BankId, Date, LedgerTime, ProposalId, Trade, TradeNumber};
 
 topic_events! {
     ControlsEvent;

@@ -8,21 +8,21 @@ use std::sync::Arc;
 
 use super::bank_orders::check_bank_deciders;
 use super::{ControlsEvent, messages, record};
-use crate::calendar::DAY_MS;
-use crate::cluster::Series;
-use crate::collections::digest::Digest;
-use crate::collections::sha256::Sha256;
+use crate::base::calendar::DAY_MS;
+use crate::base::collections::digest::Digest;
+use crate::base::collections::sha256::Sha256;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{LedgerTime, ProposalId};
+use crate::base::validation::{span, text};
 use crate::command::Command;
-use crate::controls::proposals::Share;
 use crate::entry::Entry;
-use crate::holder::is_of_another_firm;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::Table as _;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{LedgerTime, ProposalId};
-use crate::validation::{span, text};
+use crate::store::Table as _;
+use crate::topics::cluster::Series;
+use crate::topics::controls::proposals::Share;
+use crate::topics::holder::is_of_another_firm;
 
 /// Maximum size of a proposal's content, in bytes.
 pub const PROPOSAL_BYTES_LIMIT: usize = 1 << 20;

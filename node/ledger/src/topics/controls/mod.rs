@@ -23,20 +23,20 @@ mod trade_reversal;
 pub use self::events::ControlsEvent;
 pub(crate) use self::tables::{ControlsTables, record};
 pub use self::trade_correction::CorrectedTrade;
+use crate::base::correction::Correction;
+use crate::base::rejection::Rejection;
+use crate::base::types::{
+    AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity, TradeNumber,
+};
 use crate::command::Command;
-use crate::compliance::{CarriedSteps, Sector};
-use crate::correction::Correction;
 use crate::entry::Entry;
 use crate::facts::Facts;
 use crate::journal::{EventKind, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::outflow::Purpose;
 use crate::receipt::Receipt;
-use crate::rejection::Rejection;
-use crate::types::{
-    AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity, TradeNumber,
-};
+use crate::topics::compliance::{CarriedSteps, Sector};
+use crate::topics::outflow::Purpose;
 pub use allowance_booking::{AllowanceBooking, AllowanceBookingKind, AllowanceRecords};
 pub use booking::{BookingDetails, Reversible};
 pub use persons::IDENTITIES_PER_PERSON_LIMIT;
@@ -65,7 +65,7 @@ pub enum ControlsCommand {
     /// allowances back, and the buyer gets the money back.
     ReverseTrade { date: Date, number: TradeNumber, document: String },
     /// Books a trade of a finalized day, in place of the settled trade with its number, if any.
-    CorrectTrade { date: Date, trade: Box<crate::types::Trade>, document: String },
+    CorrectTrade { date: Date, trade: Box<crate::base::types::Trade>, document: String },
     /// Sets the quantity that is still to be recalled from an account. A quantity of zero cancels
     /// the pending recall.
     SetPendingRecall {

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::maker_checker::Proposal;
 use super::{ControlsEvent, record};
-use crate::calendar::DAY_MS;
-use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::calendar::DAY_MS;
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::types::{LedgerTime, ProposalId};
 use crate::ledger::Ledger;
-use crate::records::{Removable, Table};
 use crate::replay::OldRule;
-use crate::types::{LedgerTime, ProposalId};
+use crate::store::{Removable, Table};
 
 /// An outcome is kept for at least this long, unless its maker has too many outcomes: 30 days.
 pub const OUTCOME_RETENTION_MS: i64 = 30 * DAY_MS;

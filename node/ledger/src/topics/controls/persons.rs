@@ -2,13 +2,13 @@
 //! with a second TLS certificate.
 
 use super::{ControlsCommand, ControlsEvent, messages, record};
-use crate::collections::sha256::Sha256;
+use crate::base::collections::sha256::Sha256;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::validation::text;
 use crate::command::Command;
-use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::validation::text;
 
 /// Maximum number of identities of one person.
 pub const IDENTITIES_PER_PERSON_LIMIT: usize = 20;

@@ -1,18 +1,18 @@
 //! Enforces the procedures that some commands require.
 
 use super::messages;
-use crate::calendar::DAY_MS;
+use crate::base::calendar::DAY_MS;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::BankId;
 use crate::command::Command;
 use crate::entry::Entry;
 use crate::facts::Procedure;
-use crate::holder::{institution, is_officer};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::BankId;
+use crate::topics::holder::{institution, is_officer};
+use crate::topics::pledge::PledgeCommand;
 
 /// The longest top-up window with which one officer may open a day: 24 hours.
 pub const SOLO_TOPUP_WINDOW_LIMIT_MS: i64 = DAY_MS;

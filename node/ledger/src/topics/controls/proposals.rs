@@ -7,11 +7,11 @@ use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
 use super::record;
-use crate::collections::number_index::NumberIndex;
-use crate::controls::maker_checker::Proposal;
-use crate::holder::firm_of;
-use crate::records::{Removable, Table};
-use crate::types::{LedgerTime, ProposalId};
+use crate::base::collections::number_index::NumberIndex;
+use crate::base::types::{LedgerTime, ProposalId};
+use crate::store::{Removable, Table};
+use crate::topics::controls::maker_checker::Proposal;
+use crate::topics::holder::firm_of;
 
 /// Commands that are waiting for a checker.
 #[derive(Clone, Debug, Default)]

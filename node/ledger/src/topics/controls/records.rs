@@ -2,12 +2,12 @@
 
 use super::maker_checker::{Counters, Proposal};
 use super::record;
-use crate::collections::sha256::Sha256;
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::Stored;
+use crate::base::collections::sha256::Sha256;
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::Stored;
+use crate::base::types::LedgerTime;
 use crate::ledger::Ledger;
-use crate::records::{FORMAT, Marked, Record, TYPICAL_RECORD_BYTES, Table as _, TableRecord as _};
-use crate::types::LedgerTime;
+use crate::store::{FORMAT, Marked, Record, TYPICAL_RECORD_BYTES, Table as _, TableRecord as _};
 
 impl Stored for Counters {
     fn write(&self, writer: &mut Writer) {

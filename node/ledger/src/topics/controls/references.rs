@@ -2,13 +2,13 @@
 //! account and instrument.
 
 use super::{messages, record};
-use crate::collections::sha256::Sha256;
-use crate::compliance::AllocationKind;
+use crate::base::collections::sha256::Sha256;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode};
+use crate::base::validation::text::comparable;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, InstrumentCode};
-use crate::validation::text::comparable;
+use crate::topics::compliance::AllocationKind;
 
 fn issuance_key(account: AccountId, instrument: InstrumentCode, document: &str) -> [u8; 32] {
     let hasher = Sha256::new().chain_update(account.0.to_be_bytes());

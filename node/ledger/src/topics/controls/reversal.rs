@@ -2,21 +2,21 @@
 //! Both events stay in the journal.
 
 use super::{ControlsEvent, messages, record};
-use crate::cash::{
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
+use crate::base::validation::text;
+use crate::journal::{CashControl, CashPosition, EventKind, Position, Posting};
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::topics::cash::{
     cash_credit_posting, cash_debit_posting, into_control_account, out_of_control_account,
     positive_amount,
 };
-use crate::compliance::less_of;
-use crate::controls::{AllowanceBooking, AllowanceBookingKind, BookingDetails, Reversible};
-use crate::holder::account::overflow;
-use crate::instrument::from_issuance;
-use crate::journal::{CashControl, CashPosition, EventKind, Position, Posting};
-use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::compliance::less_of;
+use crate::topics::controls::{AllowanceBooking, AllowanceBookingKind, BookingDetails, Reversible};
+use crate::topics::holder::account::overflow;
+use crate::topics::instrument::from_issuance;
+use crate::topics::outflow::{Outflow, Purpose};
 
 const EVENT: &str = "event";
 

@@ -7,12 +7,12 @@ use super::outcomes::Outcomes;
 use super::proposals::Proposals;
 use super::time_jump::TimeJump;
 use super::{PersonOf, ReversedTrade};
+use crate::base::types::{BankId, Date, LedgerTime, ProposalId};
 use crate::claims::{ClaimCheck, Claimant};
-use crate::records::{single_value, tables};
-use crate::types::{BankId, Date, LedgerTime, ProposalId};
+use crate::store::{single_value, tables};
 
 tables! {
-    ControlsTables in controls;
+    pub(super) ControlsTables in controls;
 
     /// Commands that are waiting for a checker.
     Proposal(id: ProposalId) in proposals: Proposals, by hand;

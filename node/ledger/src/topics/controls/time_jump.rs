@@ -4,11 +4,11 @@
 //! year ahead would make it forget every request id, and a retry would be booked twice.
 
 use super::record;
-use crate::calendar::DAY_MS;
-use crate::encoding::stored::stored_struct;
+use crate::base::calendar::DAY_MS;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::types::LedgerTime;
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::LedgerTime;
 
 /// A longer step between two commands is a jump. No holiday of the market is this long.
 const JUMP_THRESHOLD_MS: i64 = 14 * DAY_MS;

@@ -8,13 +8,13 @@
 //! later than it would if it had begun at the new time.
 
 use super::{ControlsEvent, messages, record};
-use crate::calendar::beijing_midnight;
+use crate::base::calendar::beijing_midnight;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::LedgerTime;
+use crate::base::validation::text;
 use crate::journal::Event;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::LedgerTime;
-use crate::validation::text;
 
 /// Ledger time is set back only if it is ahead by more than this. A smaller lead passes by itself.
 const SMALLEST_SETBACK_MS: i64 = 60_000;

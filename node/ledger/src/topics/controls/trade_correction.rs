@@ -8,19 +8,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::trade_reversal::TRADE;
 use super::{ControlsEvent, ReversedTrade, messages, record};
-use crate::calendar::day_number;
-use crate::compliance::more_of;
-use crate::encoding::stored::stored_struct;
+use crate::base::calendar::day_number;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
+    Date, DayState, Fen, InstrumentCode, Quantity, Trade, TradeKind, TradeNumber,
+};
+use crate::base::validation::text;
 use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::auction::AuctionNotice;
-use crate::settlement::day::Day;
-use crate::settlement::trade::{Place, TradeCheck, check_number};
-use crate::types::{Date, DayState, Fen, InstrumentCode, Quantity, Trade, TradeKind, TradeNumber};
-use crate::validation::text;
+use crate::topics::compliance::more_of;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::settlement::auction::AuctionNotice;
+use crate::topics::settlement::day::Day;
+use crate::topics::settlement::trade::{Place, TradeCheck, check_number};
 
 /// The most days between a corrected trade and the latest settlement day. The limit bounds the
 /// trades that an audit must remember.

@@ -5,20 +5,20 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::{ControlsEvent, messages, record};
-use crate::cash::{
-    cash_credit_posting, cash_debit_posting, into_control_account, minus, out_of_control_account,
-};
-use crate::compliance::{less_of, more_of};
-use crate::encoding::stored::stored_struct;
-use crate::holder::account::insufficient_holding;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
+use crate::base::validation::text;
 use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::{OldRule, RepoPayment};
-use crate::types::{AccountId, Date, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
-use crate::validation::text;
+use crate::topics::cash::{
+    cash_credit_posting, cash_debit_posting, into_control_account, minus, out_of_control_account,
+};
+use crate::topics::compliance::{less_of, more_of};
+use crate::topics::holder::account::insufficient_holding;
+use crate::topics::outflow::{Outflow, Purpose};
 
 pub(super) const TRADE: &str = "trade_number";
 

@@ -8,14 +8,14 @@ use super::flags::{has_jumped, has_unusual_intensity, is_above_capacity};
 use super::{
     Activity, EmissionsEvent, EmissionsFlag, Figure, InstallationActivity, messages, record,
 };
-use crate::calendar::day_number;
-use crate::compliance::ComplianceYear;
-use crate::encoding::stored::stored_struct;
+use crate::base::calendar::day_number;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, LedgerTime, Quantity};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, Date, LedgerTime, Quantity};
+use crate::topics::compliance::ComplianceYear;
 
 /// Maximum number of months in one request, which is a whole year of 100 installations.
 pub const DECLARATIONS_PER_REQUEST_LIMIT: usize = 1_200;

@@ -1,9 +1,9 @@
 //! The events of the topic `emissions`, and the subjects under which they are indexed.
 
 use super::{Declaration, Factor, Installation, InstallationActivity, Measure};
-use crate::compliance::ComplianceYear;
+use crate::base::types::{AccountId, BankId, Date};
 use crate::journal::{Subject, topic_events};
-use crate::types::{AccountId, BankId, Date};
+use crate::topics::compliance::ComplianceYear;
 
 topic_events! {
     EmissionsEvent;

@@ -1,6 +1,6 @@
 //! Distinguishes a reason for an exemption from the words with which clerks fill an empty cell.
 
-use crate::validation::text::comparable;
+use crate::base::validation::text::comparable;
 
 /// The words for "none". This list is part of the rules, so changing it needs a new version.
 const NONE_WORDS: &str = "无 無 暂无 均无 没有 否 不 不是 非 未 空 空白 零 不涉及 未涉及 不适用 不存在 不属于 \

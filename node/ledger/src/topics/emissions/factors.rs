@@ -5,13 +5,13 @@ use std::ops::RangeInclusive;
 
 use super::default_factors::DEFAULT_FACTORS;
 use super::{EmissionsEvent, Figure, messages, record};
-use crate::compliance::ComplianceYear;
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::validation::text;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::validation::text;
+use crate::topics::compliance::ComplianceYear;
 
 /// Maximum number of rows that officers can set.
 pub const FACTOR_ROWS_LIMIT: usize = 10_000;

@@ -8,10 +8,10 @@ use rust_decimal::prelude::ToPrimitive as _;
 use rust_decimal::{Decimal, RoundingStrategy};
 
 use super::messages;
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::Stored;
-use crate::rejection::{Reason, Rejection};
-use crate::types::Quantity;
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::Stored;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::Quantity;
 
 /// The decimals of a figure that is parsed or stored.
 const DECIMALS: u32 = 6;

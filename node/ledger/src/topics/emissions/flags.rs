@@ -4,8 +4,8 @@
 //! point and leave a real plant alone.
 
 use super::{Activity, Figure, InstallationActivity, InstallationClass};
-use crate::compliance::Sector;
-use crate::encoding::stored::stored_numbers;
+use crate::base::encoding::stored::stored_numbers;
+use crate::topics::compliance::Sector;
 
 /// A month's figure is flagged if it differs from the previous month's by this factor. A tenfold
 /// error is then caught even in a month with half the usual activity.

@@ -9,9 +9,9 @@ use super::plan::Outlook;
 use super::{
     Activity, AllocationPlan, Figure, Installation, InstallationActivity, total_emissions,
 };
-use crate::compliance::{ComplianceYear, YearPosition};
+use crate::base::types::{AccountId, Fen, Quantity};
 use crate::ledger::Ledger;
-use crate::types::{AccountId, Fen, Quantity};
+use crate::topics::compliance::{ComplianceYear, YearPosition};
 
 /// The share by which the intensity of the missing months may differ from its estimate.
 const INTENSITY_MARGIN: Figure = Figure::new(2, 2);

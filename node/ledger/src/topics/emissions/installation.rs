@@ -2,13 +2,13 @@
 
 use super::exemption::is_reason;
 use super::{EmissionsEvent, Figure, messages, record};
-use crate::compliance::{ComplianceYear, Sector};
-use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Quantity};
+use crate::base::validation::text::{self, comparable};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, Quantity};
-use crate::validation::text::{self, comparable};
+use crate::topics::compliance::{ComplianceYear, Sector};
 
 /// Maximum number of installations of one firm, including retired installations.
 pub const INSTALLATIONS_LIMIT: usize = 100;

@@ -6,16 +6,16 @@ use super::{
     AllocationPlan, EmissionsEvent, EmissionsFlag, Figure, InstallationActivity, InstallationClass,
     messages, record,
 };
-use crate::compliance::ComplianceYear;
-use crate::encoding::stored::stored_struct;
-use crate::holder::institution;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::proof::ProofEvent;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Date};
+use crate::topics::compliance::ComplianceYear;
+use crate::topics::holder::institution;
+use crate::topics::proof::ProofEvent;
 
 /// An intensity has this many decimals, like a benchmark.
 pub(super) const INTENSITY_DECIMALS: u32 = 4;

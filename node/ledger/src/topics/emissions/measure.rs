@@ -3,15 +3,15 @@
 
 use super::intensity::INTENSITY_DECIMALS;
 use super::{EmissionsEvent, messages, record};
-use crate::compliance::ComplianceYear;
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date};
+use crate::base::validation::text;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::proof::ProofEvent;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, Date};
-use crate::validation::text;
+use crate::topics::compliance::ComplianceYear;
+use crate::topics::proof::ProofEvent;
 
 /// Maximum number of one firm's measures.
 pub const MEASURES_LIMIT: usize = 100;

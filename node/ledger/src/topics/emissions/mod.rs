@@ -22,13 +22,13 @@ mod tables;
 
 pub use self::events::EmissionsEvent;
 pub(crate) use self::tables::{EmissionsTables, record};
-use crate::compliance::ComplianceYear;
-use crate::correction::Correction;
+use crate::base::correction::Correction;
+use crate::base::rejection::Rejection;
+use crate::base::types::{AccountId, BankId, Date};
 use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::Rejection;
-use crate::types::{AccountId, BankId, Date};
+use crate::topics::compliance::ComplianceYear;
 pub use declaration::{
     DECLARATIONS_PER_REQUEST_LIMIT, DECLARATIONS_PER_YEAR_LIMIT, Declaration, MonthFigures,
 };

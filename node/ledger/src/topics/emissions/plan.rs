@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::exemption::is_reason;
 use super::{Activity, Figure, InstallationActivity, InstallationClass, peak_factor};
-use crate::compliance::{ComplianceYear, Sector};
+use crate::base::types::Quantity;
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::Quantity;
+use crate::topics::compliance::{ComplianceYear, Sector};
 
 const SECTORS: [Sector; 4] = [Sector::Power, Sector::Steel, Sector::Cement, Sector::Aluminium];
 const POWER_FLOOR: &str = "plan/power-floor";

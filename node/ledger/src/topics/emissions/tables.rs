@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::{Declaration, Factor, Installation, InstallationActivity, Measure};
+use crate::base::types::{AccountId, BankId, Date};
 use crate::claims::{ClaimCheck, Claimant};
-use crate::eviction::Archive;
-use crate::records::by_account_and_bank::ByAccountAndBank;
-use crate::records::tables;
-use crate::types::{AccountId, BankId, Date};
+use crate::store::by_account_and_bank::ByAccountAndBank;
+use crate::store::{Archive, tables};
 
 tables! {
-    EmissionsTables in emissions;
+    pub(super) EmissionsTables in emissions;
 
     Installations(account: AccountId) in installations: BTreeMap<AccountId, Vec<Installation>>;
     /// The verified figures of a firm's installations.

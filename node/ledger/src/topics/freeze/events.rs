@@ -1,9 +1,9 @@
 //! The events of the topic `freeze`, and the subjects under which they are indexed.
 
 use super::FreezeTarget;
+use crate::base::types::{AccountId, BankId, Date, Fen, FreezeId, Quantity};
 use crate::journal::{Subject, topic_events};
-use crate::pledge::PledgeRef;
-use crate::types::{AccountId, BankId, Date, Fen, FreezeId, Quantity};
+use crate::topics::pledge::PledgeRef;
 
 topic_events! {
     FreezeEvent;

@@ -3,14 +3,14 @@
 
 use super::state::{Freeze, FreezeTarget};
 use super::{FreezeEvent, messages, record};
-use crate::holder::account::positive_quantity;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, FreezeId, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::journal::Position;
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, FreezeId, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::holder::account::positive_quantity;
+use crate::topics::outflow::{Outflow, Purpose};
 
 impl Ledger {
     /// Moves frozen allowances to another account's `registered` position.

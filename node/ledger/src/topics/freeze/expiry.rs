@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{FreezeEvent, messages, record};
-use crate::calendar::{beijing_day_end, days_after};
+use crate::base::calendar::{beijing_day_end, days_after};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, FreezeId, LedgerTime};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::{Removable, Table};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, Date, FreezeId, LedgerTime};
-use crate::validation::text;
+use crate::store::{Removable, Table};
 
 /// Maximum number of days from today to the last day of a freeze: three years.
 pub const FREEZE_TERM_LIMIT_DAYS: i64 = 1_096;

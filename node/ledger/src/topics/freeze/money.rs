@@ -3,18 +3,18 @@
 
 use super::state::FreezeTarget;
 use super::{FreezeEvent, messages, record};
-use crate::cash::{
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen, FreezeId};
+use crate::base::validation::text;
+use crate::journal::{CashControl, CashPosition};
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::replay::OldRule;
+use crate::topics::cash::{
     ControlAccounts, WithdrawalFilter, cash_debit_posting, into_control_account, minus, plus,
     positive_amount,
 };
-use crate::journal::{CashControl, CashPosition};
-use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Fen, FreezeId};
-use crate::validation::text;
+use crate::topics::outflow::{Outflow, Purpose};
 
 const AMOUNT: &str = "amount_yuan";
 

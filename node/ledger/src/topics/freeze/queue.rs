@@ -5,8 +5,8 @@
 
 use super::state::{Freeze, FreezeTarget};
 use super::{FreezeEvent, record};
+use crate::base::types::{AccountId, Fen, FreezeId, Quantity};
 use crate::ledger::Ledger;
-use crate::types::{AccountId, Fen, FreezeId, Quantity};
 
 impl FreezeTarget {
     /// Returns whether two targets compete for the same asset: the same instrument in the same

@@ -2,20 +2,20 @@
 
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
 use super::{FreezeEvent, messages, record};
-use crate::cash::{release_money, reserve_money};
-use crate::cluster::Series;
-use crate::correction::Correction;
+use crate::base::correction::Correction;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, Fen, FreezeId, InstrumentCode, PledgeId, Quantity};
+use crate::base::validation::text;
 use crate::facts::Facts;
-use crate::holder::account::{insufficient_holding, positive_quantity};
 use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
-use crate::outflow::Purpose;
-use crate::pledge::{PledgeRef, PledgeState};
 use crate::receipt::{Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date, Fen, FreezeId, InstrumentCode, PledgeId, Quantity};
-use crate::validation::text;
+use crate::topics::cash::{release_money, reserve_money};
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::{insufficient_holding, positive_quantity};
+use crate::topics::outflow::Purpose;
+use crate::topics::pledge::{PledgeRef, PledgeState};
 
 /// A command about freezes. Each one needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 
 use super::{messages, record};
-use crate::collections::number_index::NumberIndex;
-use crate::encoding::codec::Problem;
-use crate::encoding::stored::stored_enum;
-use crate::journal::Position;
-use crate::ledger::Ledger;
-use crate::records::{Removable, Table};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{
+use crate::base::collections::number_index::NumberIndex;
+use crate::base::encoding::codec::Problem;
+use crate::base::encoding::stored::stored_enum;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
     AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, Quantity,
 };
+use crate::journal::Position;
+use crate::ledger::Ledger;
+use crate::store::{Removable, Table};
 
 stored_enum! {
     /// The target of a court freeze.

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::{FreezeExpiries, Freezes};
+use crate::base::types::{Fen, FreezeId};
 use crate::claims::{Claim, ClaimCheck, Claimant};
-use crate::records::tables;
-use crate::types::{Fen, FreezeId};
+use crate::store::tables;
 
 tables! {
-    FreezeTables in freeze;
+    pub(super) FreezeTables in freeze;
 
     Freeze(id: FreezeId) in freezes: Freezes;
     /// The last day of a freeze.

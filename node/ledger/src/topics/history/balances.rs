@@ -8,14 +8,14 @@ use std::rc::Rc;
 use super::days::{Days, Pending, SettlementEventFinder, SubjectEvents};
 use super::legs::{legs, own};
 use super::{OwnTrades, Source, index_day, messages};
-use crate::holder::account::overflow;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
 use crate::journal::{CashPosition, Position, Posting, Subject};
 use crate::ledger::Ledger;
-use crate::query::views::TradeRecord;
 use crate::receipt::{CashBalance, Holding};
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::day_store::DayVersion;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
+use crate::topics::holder::account::overflow;
+use crate::topics::query::views::TradeRecord;
+use crate::topics::settlement::day_store::DayVersion;
 
 /// An account's holdings and cash. Zero balances are omitted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

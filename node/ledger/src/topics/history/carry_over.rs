@@ -4,11 +4,11 @@ use super::balances::Present;
 use super::days::{Days, SettlementEventFinder, every};
 use super::legs::{legs, own};
 use super::{Edge, End, Moment, Source, balances_at, read_evicted, through};
-use crate::calendar::beijing_day_end;
-use crate::compliance::CarryOverStanding;
+use crate::base::calendar::beijing_day_end;
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity};
 use crate::journal::{EventKind, Position, Posting, Subject};
-use crate::settlement::day_store::EvictedDay;
-use crate::types::{AccountId, Date, InstrumentCode, Quantity};
+use crate::topics::compliance::CarryOverStanding;
+use crate::topics::settlement::day_store::EvictedDay;
 
 /// Returns the same result as [`crate::Ledger::carry_over_standing`]. It first loads and sums any
 /// evicted days one at a time, so that the ledger is not locked while the disk is read.

@@ -5,11 +5,11 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use super::Source;
-use crate::cash::CashEvent;
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity, TradeNumber, TradeStatus};
 use crate::journal::{Event, EventKind, Position, Posting, Subject};
-use crate::query::views::TradeRecord;
-use crate::settlement::SettlementEvent;
-use crate::types::{AccountId, Date, InstrumentCode, Quantity, TradeNumber, TradeStatus};
+use crate::topics::cash::CashEvent;
+use crate::topics::query::views::TradeRecord;
+use crate::topics::settlement::SettlementEvent;
 
 /// How many event numbers are fetched from the index in one read.
 const INDEX_PAGE_SIZE: usize = 4_096;

@@ -8,11 +8,11 @@ use super::Source;
 use super::balances::Present;
 use super::days::{Days, Pending, SettlementEventFinder, SubjectEvents};
 use super::legs::{legs, own};
-use crate::cash::CashEvent;
+use crate::base::types::{AccountId, Date, LedgerTime, Trade, TradeStatus};
 use crate::journal::{Event, EventKind, Posting, Subject};
-use crate::query::views::TradeRecord;
-use crate::settlement::SettlementEvent;
-use crate::types::{AccountId, Date, LedgerTime, Trade, TradeStatus};
+use crate::topics::cash::CashEvent;
+use crate::topics::query::views::TradeRecord;
+use crate::topics::settlement::SettlementEvent;
 
 /// A cursor into an account's statement: an event, and a trade within that event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -2,9 +2,9 @@
 
 use super::days::every;
 use super::{End, Source};
-use crate::holder::HolderEvent;
+use crate::base::types::AccountId;
 use crate::journal::{EventKind, Subject};
-use crate::types::AccountId;
+use crate::topics::holder::HolderEvent;
 
 /// Returns an account's credit code and name after `event`, if either has changed since.
 ///

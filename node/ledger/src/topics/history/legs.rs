@@ -1,7 +1,7 @@
 //! The postings that a settled trade causes for one of its parties.
 
+use crate::base::types::{AccountId, Fen, Quantity, Trade};
 use crate::journal::{CashPosition, Position, Posting};
-use crate::types::{AccountId, Fen, Quantity, Trade};
 
 /// Returns the account's postings for a trade. Empty if the account is not a party.
 pub(super) fn legs(trade: &Trade, account: AccountId) -> Vec<Posting> {

@@ -22,13 +22,13 @@ mod status_events;
 mod trade;
 mod year_report;
 
-use crate::encoding::codec::CorruptRecord;
+use crate::base::encoding::codec::CorruptRecord;
+use crate::base::rejection::Rejection;
+use crate::base::types::{AccountId, Date};
 use crate::journal::{Event, Subject};
 use crate::ledger::Ledger;
-use crate::query::views::TradeRecord;
-use crate::rejection::Rejection;
-use crate::settlement::day_store::{DayVersion, EvictedDay, FetchedDay};
-use crate::types::{AccountId, Date};
+use crate::topics::query::views::TradeRecord;
+use crate::topics::settlement::day_store::{DayVersion, EvictedDay, FetchedDay};
 
 pub use balances::{AccountBalances, balances_at};
 pub use carry_over::{carry_over_standing, held_for_carry_over};

@@ -3,10 +3,10 @@
 
 use super::days::Days;
 use super::{Source, messages};
-use crate::calendar::{beijing_day_end, beijing_day_number, beijing_midnight, day_number};
+use crate::base::calendar::{beijing_day_end, beijing_day_number, beijing_midnight, day_number};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, LedgerTime};
 use crate::journal::Event;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{Date, LedgerTime};
 
 /// A point in the registry's history, as a caller specifies it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,12 +9,12 @@ use super::days::Days;
 use super::legs::legs;
 use super::status_events::changes_status;
 use super::{AccountBalances, Source, read_evicted};
-use crate::collections::digest::{Digest, hash_of};
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::Stored;
+use crate::base::collections::digest::{Digest, hash_of};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::Stored;
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
 use crate::journal::{CashPosition, Event, Position, Posting, Subject};
-use crate::settlement::day_store::{DayVersion, EvictedDay};
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
+use crate::topics::settlement::day_store::{DayVersion, EvictedDay};
 
 /// The balances of all accounts immediately before a settlement day opens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

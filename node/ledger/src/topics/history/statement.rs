@@ -1,10 +1,10 @@
 //! Finds one account's trades on one day without reading the disk while the ledger is locked.
 
 use super::{Source, fetch};
+use crate::base::types::{AccountId, Date, TradeStatus};
 use crate::ledger::Ledger;
-use crate::query::views::TradeRecord;
-use crate::settlement::day_store::DayVersion;
-use crate::types::{AccountId, Date, TradeStatus};
+use crate::topics::query::views::TradeRecord;
+use crate::topics::settlement::day_store::DayVersion;
 
 /// How many new trades are added to the open day's index while the ledger is locked once.
 const TRADES_PER_LOCK: usize = 1 << 14;

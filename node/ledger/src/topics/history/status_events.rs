@@ -3,10 +3,10 @@
 
 use super::Source;
 use super::days::{Days, SubjectEvents};
-use crate::compliance::ComplianceEvent;
-use crate::holder::HolderEvent;
+use crate::base::types::{AccountId, Date};
 use crate::journal::{Event, EventKind, Subject};
-use crate::types::{AccountId, Date};
+use crate::topics::compliance::ComplianceEvent;
+use crate::topics::holder::HolderEvent;
 
 /// Returns whether an event changes the status of the accounts under which it is indexed.
 pub(super) fn changes_status(event: &Event) -> bool {

@@ -2,12 +2,12 @@
 
 use super::days::{SettlementEventFinder, every};
 use super::{Source, fetch, messages};
-use crate::cash::CashEvent;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, LedgerTime, Trade, TradeNumber, TradeStatus};
 use crate::journal::{Event, EventKind, Subject};
-use crate::query::views::TradeRecord;
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::SettlementEvent;
-use crate::types::{AccountId, Date, LedgerTime, Trade, TradeNumber, TradeStatus};
+use crate::topics::cash::CashEvent;
+use crate::topics::query::views::TradeRecord;
+use crate::topics::settlement::SettlementEvent;
 
 /// A trade's state after one event that concerns it.
 #[derive(Clone, Debug, PartialEq, Eq)]

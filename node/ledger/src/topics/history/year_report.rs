@@ -5,11 +5,13 @@
 
 use super::status_events::StatusEvents;
 use super::{AccountBalances, Edge, End, Moment, Source, balances_at, through};
-use crate::calendar::beijing_day_end;
-use crate::compliance::{ComplianceEvent, ComplianceYear, FirmIdentity, ProvinceCode, YearAsOf};
-use crate::holder::HolderEvent;
+use crate::base::calendar::beijing_day_end;
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity};
 use crate::journal::{Event, EventKind, Posting};
-use crate::types::{AccountId, Date, InstrumentCode, Quantity};
+use crate::topics::compliance::{
+    ComplianceEvent, ComplianceYear, FirmIdentity, ProvinceCode, YearAsOf,
+};
+use crate::topics::holder::HolderEvent;
 
 /// Selects a page of a year's report.
 #[derive(Clone, Copy, Debug)]

@@ -1,18 +1,18 @@
 //! Accounts: one per legal entity, with its holdings and its cash.
 
 use super::{HolderEvent, messages, record};
-use crate::balances::{Balances, BalancesView};
-use crate::cluster::Series;
-use crate::collections::numbered::Numbered;
+use crate::base::collections::numbered::Numbered;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, FreePosition, InstrumentCode, Quantity};
+use crate::base::uscc;
+use crate::base::validation::text;
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
-use crate::outflow::Outflow;
 use crate::receipt::{Holding, Receipt};
-use crate::records::{Marked, Opens};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, AccountKind, FreePosition, InstrumentCode, Quantity};
-use crate::uscc;
-use crate::validation::text;
+use crate::store::{Marked, Opens};
+use crate::topics::balances::{Balances, BalancesView};
+use crate::topics::cluster::Series;
+use crate::topics::outflow::Outflow;
 
 /// One holding account (登记账户).
 #[derive(Clone, Debug, PartialEq, Eq)]

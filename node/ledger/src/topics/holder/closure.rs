@@ -1,17 +1,17 @@
 //! Account closure. It is permanent, and requires that the account holds and owes nothing.
 
 use super::{Closure, HolderEvent, messages};
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, DayState, TradeStatus};
+use crate::base::validation::text;
 use crate::claims::Claim;
-use crate::compliance::ComplianceYear;
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
-use crate::message::Message;
 use crate::receipt::{CashBalance, Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::day::Slot;
-use crate::types::{AccountId, Date, DayState, TradeStatus};
-use crate::validation::text;
+use crate::topics::compliance::ComplianceYear;
+use crate::topics::settlement::day::Slot;
 
 const ACCOUNT: &str = "account_id";
 

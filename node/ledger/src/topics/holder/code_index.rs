@@ -4,10 +4,10 @@ use std::hash::{DefaultHasher, Hasher as _};
 
 use hashbrown::HashTable;
 
-use crate::collections::numbered::Numbered;
-use crate::holder::account::Account;
-use crate::types::AccountId;
-use crate::uscc;
+use crate::base::collections::numbered::Numbered;
+use crate::base::types::AccountId;
+use crate::base::uscc;
+use crate::topics::holder::account::Account;
 
 type Code = [u8; uscc::LENGTH];
 

@@ -1,13 +1,13 @@
 //! A firm's time-limited consent for a bank to see its verified emissions and its shortfall.
 
 use super::{HolderEvent, messages, record};
-use crate::calendar::day_number;
-use crate::compliance::Obligation;
+use crate::base::calendar::day_number;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Date};
+use crate::topics::compliance::Obligation;
 
 /// Maximum duration of a consent: three years.
 pub const CONSENT_LIMIT_DAYS: i64 = 1_096;

@@ -1,9 +1,9 @@
 //! The events of the topic `holder`, and the subjects under which they are indexed.
 
 use super::{Authority, DailyTotals, Restricted};
-use crate::compliance::ProvinceCode;
+use crate::base::types::{AccountId, AccountKind, BankId, Date};
 use crate::journal::{Subject, topic_events};
-use crate::types::{AccountId, AccountKind, BankId, Date};
+use crate::topics::compliance::ProvinceCode;
 
 topic_events! {
     HolderEvent;

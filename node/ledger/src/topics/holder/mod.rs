@@ -19,14 +19,14 @@ mod tables;
 
 pub use self::events::HolderEvent;
 pub(crate) use self::tables::{HolderTables, record};
+use crate::base::correction::Correction;
+use crate::base::rejection::Rejection;
+use crate::base::types::AccountId;
 use crate::command::Command;
-use crate::correction::Correction;
 use crate::entry::Entry;
 use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::Rejection;
-use crate::types::AccountId;
 pub use reorganisation::{Reorganisation, Succession};
 pub(crate) use representatives::{firm_of, is_of_another_firm, is_of_firm, is_officer};
 pub use restriction::RESTRICTIONS_LIMIT;

@@ -3,20 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{HolderEvent, messages};
-use crate::balances::{Balances, BalancesView};
-use crate::cash::bank::from_outside;
-use crate::collections::sha256::Sha256;
+use crate::base::collections::sha256::Sha256;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
+use crate::base::uscc;
+use crate::base::validation::text;
 use crate::entry::{OpeningBooks, OpeningHolding};
-use crate::holder::account::{Account, overflow};
-use crate::instrument::from_issuance;
 use crate::journal::{CashPosition, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
-use crate::uscc;
-use crate::validation::text;
+use crate::topics::balances::{Balances, BalancesView};
+use crate::topics::cash::bank::from_outside;
+use crate::topics::holder::account::{Account, overflow};
+use crate::topics::instrument::from_issuance;
 
 /// Maximum number of accounts in one import request.
 pub const OPENING_ACCOUNTS_LIMIT: usize = 8_192;

@@ -2,11 +2,11 @@
 
 use super::account::Account;
 use super::record;
-use crate::balances::Balances;
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::Stored;
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::Stored;
 use crate::ledger::Ledger;
-use crate::records::{FORMAT, Marked, Record};
+use crate::store::{FORMAT, Marked, Record};
+use crate::topics::balances::Balances;
 
 impl Account {
     /// Returns the encoded value of the account's record.

@@ -5,17 +5,17 @@
 //! are entered in a public register.
 
 use super::{HolderEvent, messages, record};
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, LedgerTime};
 use crate::claims::Claim;
 use crate::command::Command;
-use crate::compliance::{
+use crate::ledger::Ledger;
+use crate::replay::OldRule;
+use crate::topics::compliance::{
     ComplianceCommand, ComplianceStep, FileCommand, ProvinceCode, TransferCause,
 };
-use crate::encoding::stored::stored_struct;
-use crate::holder::institution;
-use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::replay::OldRule;
-use crate::types::{AccountId, AccountKind, LedgerTime};
+use crate::topics::holder::institution;
 
 const HEIR: &str = "liable_account_id";
 

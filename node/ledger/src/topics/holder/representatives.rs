@@ -7,16 +7,16 @@
 //! together may perform them without limit.
 
 use super::{DailyTotals, HolderCommand, HolderEvent, messages};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Fen, Quantity};
+use crate::base::validation::text;
 use crate::command::Command;
-use crate::compliance::{ComplianceCommand, OffsetCommand};
 use crate::entry::Entry;
 use crate::facts::Commitment;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, Fen, Quantity};
-use crate::validation::text;
+use crate::topics::compliance::{ComplianceCommand, OffsetCommand};
 
 const ACCOUNT: &str = "account_id";
 

@@ -2,11 +2,11 @@
 //! blocks.
 
 use super::{Authority, HolderEvent, Restricted, Restriction, messages};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, LedgerTime};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, LedgerTime};
-use crate::validation::text;
 
 /// Maximum number of active restrictions on one account.
 pub const RESTRICTIONS_LIMIT: usize = 16;

@@ -1,11 +1,11 @@
 //! Searches for accounts by part of the holder's name, or by credit code.
 
 use super::messages;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::AccountId;
+use crate::base::uscc;
+use crate::base::validation::text::{self, is_space, narrow};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::AccountId;
-use crate::uscc;
-use crate::validation::text::{self, is_space, narrow};
 
 /// A search text, normalized for comparison with account names. Case, spaces and full-width
 /// characters are ignored, because users rarely type a name exactly as on the business licence.

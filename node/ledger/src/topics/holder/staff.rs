@@ -3,7 +3,7 @@
 //! Nodes admit such a name to the log only since version 16 of the rules, so the functions here
 //! need not check the version.
 
-use crate::types::BankId;
+use crate::base::types::BankId;
 
 /// Returns the bank or province for which a staff member acts, such as `bank/102` for
 /// `bank/102-li`. Returns every other actor unchanged.

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::record;
-use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::types::{AccountId, Date, Fen, LedgerTime, Quantity};
 use crate::ledger::Ledger;
-use crate::records::{Removable, Table};
-use crate::types::{AccountId, Date, Fen, LedgerTime, Quantity};
+use crate::store::{Removable, Table};
 
 /// The body that imposes a restriction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::account::Account;
 use super::code_index::CodeIndex;
 use super::{Holders, Reorganisation};
+use crate::base::collections::numbered::Numbered;
+use crate::base::collections::shared::Shared;
+use crate::base::types::{AccountId, BankId, Date};
 use crate::claims::{Claim, ClaimCheck, Claimant};
-use crate::collections::numbered::Numbered;
-use crate::collections::shared::Shared;
-use crate::records::by_account_and_bank::ByAccountAndBank;
-use crate::records::{Opens, Recorded, tables};
-use crate::types::{AccountId, BankId, Date};
+use crate::store::by_account_and_bank::ByAccountAndBank;
+use crate::store::{Opens, Recorded, tables};
 
 tables! {
-    HolderTables in holder;
+    pub(super) HolderTables in holder;
 
     /// An account holder's credit code, name and kind.
     Account(account: AccountId), by hand;

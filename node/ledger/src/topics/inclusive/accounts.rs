@@ -7,13 +7,13 @@ use super::{
     Grams, InclusiveAccountId, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, messages,
     record,
 };
-use crate::cluster::Series;
-use crate::collections::sha256::Sha256;
-use crate::holder::account::overflow;
+use crate::base::collections::sha256::Sha256;
+use crate::base::rejection::{Reason, Rejection};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::overflow;
 
 /// A platform may open one account for each kilogram of its quota.
 const QUOTA_GRAMS_PER_ACCOUNT: i64 = 1_000;

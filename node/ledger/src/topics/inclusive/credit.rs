@@ -5,13 +5,13 @@ use super::{
     Grams, InclusiveAccountId, InclusiveEvent, InclusiveReceipt, OwnerId, PlatformId, check_count,
     messages, positive_grams, record,
 };
-use crate::collections::digest::Digest;
-use crate::collections::sha256::Sha256;
-use crate::holder::account::overflow;
+use crate::base::collections::digest::Digest;
+use crate::base::collections::sha256::Sha256;
+use crate::base::rejection::{Reason, Rejection};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
+use crate::topics::holder::account::overflow;
 
 /// A batch of credits for a platform's users. It also declares its own line count, total and hash,
 /// which the ledger verifies.
@@ -44,7 +44,7 @@ pub struct CreditLine {
 pub fn credit_sha256(number: u64, lines: &[CreditLine]) -> [u8; 32] {
     let mut hasher = Sha256::new_with_prefix(b"registry.v1.credit\0");
     hasher.update(number.to_be_bytes());
-    hasher.update(crate::formats::count_bytes(lines.len()));
+    hasher.update(crate::base::formats::count_bytes(lines.len()));
     for line in lines {
         let mut bytes = [0; 24];
         let (owner, grams) = bytes.split_at_mut(16);

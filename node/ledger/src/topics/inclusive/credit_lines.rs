@@ -5,9 +5,9 @@
 //! batch adds no record per line.
 
 use super::{Grams, InclusiveAccountId, PlatformId, record};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::types::LedgerTime;
 use crate::ledger::Ledger;
-use crate::types::LedgerTime;
 
 /// A credited batch, with its lines in the order in which they were sent.
 #[derive(Clone, Debug)]

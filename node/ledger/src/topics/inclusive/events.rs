@@ -1,8 +1,8 @@
 //! The events of the topic `inclusive`, and the subjects under which they are indexed.
 
 use super::{Grams, InclusiveAccountId, PlatformId, VoucherId};
+use crate::base::types::{BankId, Fen, LedgerTime};
 use crate::journal::{Subject, topic_events};
-use crate::types::{BankId, Fen, LedgerTime};
 
 topic_events! {
     InclusiveEvent;

@@ -19,13 +19,13 @@ mod voucher;
 
 pub use self::events::InclusiveEvent;
 pub(crate) use self::tables::{InclusiveTables, record};
-use crate::calendar::DAY_MS;
-use crate::correction::Correction;
+use crate::base::calendar::DAY_MS;
+use crate::base::correction::Correction;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::BankId;
 use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::BankId;
 pub use credit::{CreditBatch, CreditLine, credit_sha256};
 pub use credit_lines::PersonCredit;
 pub use queries::VoucherFilter;

@@ -4,10 +4,10 @@ use super::{
     InclusiveAccountId, InclusiveAccountView, OwnerId, PlatformId, PlatformView, Voucher,
     VoucherStatus, messages,
 };
-use crate::eviction::EntryPage;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::BankId;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::BankId;
+use crate::store::EntryPage;
 
 /// A filter for listing vouchers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

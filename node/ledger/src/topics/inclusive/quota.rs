@@ -5,11 +5,11 @@ use super::{
     Grams, InclusiveEvent, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, messages,
     positive_grams, record,
 };
-use crate::cluster::Series;
-use crate::holder::account::overflow;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::validation::text;
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::overflow;
 
 impl Ledger {
     /// Increases a platform's quota. If no platform has this name yet, a new platform is admitted.

@@ -2,8 +2,8 @@
 
 use super::state::{PersonAccount, Platform};
 use super::{Grams, InclusiveAccountId, InclusiveReceipt, PlatformView, Voucher, VoucherStatus};
-use crate::encoding::codec::{Problem, Reader, Writer, known};
-use crate::encoding::stored::{Stored, stored_struct};
+use crate::base::encoding::codec::{Problem, Reader, Writer, known};
+use crate::base::encoding::stored::{Stored, stored_struct};
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
 

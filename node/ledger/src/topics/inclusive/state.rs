@@ -11,12 +11,12 @@ use super::record;
 use super::types::{
     Grams, InclusiveAccountId, OwnerId, PlatformId, PlatformView, Voucher, VoucherId, VoucherStatus,
 };
-use crate::collections::number_index::NumberIndex;
-use crate::collections::numbered::Numbered;
-use crate::encoding::codec::Problem;
-use crate::eviction::{Entries, Evictable, evicts_ended_entries};
-use crate::records::{RecordKey, TYPICAL_RECORD_BYTES, Table};
-use crate::types::{BankId, LedgerTime};
+use crate::base::collections::number_index::NumberIndex;
+use crate::base::collections::numbered::Numbered;
+use crate::base::encoding::codec::Problem;
+use crate::base::types::{BankId, LedgerTime};
+use crate::records::RecordKey;
+use crate::store::{Entries, Evictable, TYPICAL_RECORD_BYTES, Table, evicts_ended_entries};
 
 /// A person's account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

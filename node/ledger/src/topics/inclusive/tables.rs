@@ -3,11 +3,10 @@
 use super::credit_lines::StoredBatch;
 use super::{Inclusive, InclusiveAccountId, PlatformId, VoucherId};
 use crate::claims::{ClaimCheck, Claimant};
-use crate::eviction::Archive;
-use crate::records::tables;
+use crate::store::{Archive, tables};
 
 tables! {
-    InclusiveTables in inclusive;
+    pub(super) InclusiveTables in inclusive;
 
     /// A personal carbon inclusion account.
     InclusiveAccount(id: InclusiveAccountId) in books: Inclusive;

@@ -1,30 +1,18 @@
 //! Types for personal carbon credits (碳普惠).
 
-use crate::encoding::stored::{Stored, stored_numbers};
-use crate::types::{BankId, Fen, LedgerTime};
+use crate::base::encoding::stored::{Stored, stored_numbers};
+use crate::base::types::{BankId, Fen, LedgerTime};
+pub use crate::base::types::{InclusiveAccountId, PlatformId, VoucherId};
 
 /// An individual's emission reductions, in whole grams of CO2 equivalent. They are never converted
 /// to tonnes or allowances.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Grams(pub i64);
 
-/// Number of a platform, assigned in order from 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct PlatformId(pub u16);
-
 /// A platform's pseudonym for one of its users: 16 bytes that only the platform can link to the
 /// person, such as the first half of a keyed hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct OwnerId(pub [u8; 16]);
-
-/// Number of a personal account, assigned in order from 1 across all platforms. These numbers are
-/// unrelated to [`crate::AccountId`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct InclusiveAccountId(pub u32);
-
-/// Number of a voucher, assigned in order from 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct VoucherId(pub u32);
 
 /// The status of a voucher. The credits that were exchanged for it are never returned, even if it
 /// expires.
@@ -122,13 +110,13 @@ impl Voucher {
 macro_rules! newtypes {
     ($($name:ident),+) => {$(
         impl Stored for $name {
-            fn write(&self, writer: &mut crate::encoding::codec::Writer) {
+            fn write(&self, writer: &mut crate::base::encoding::codec::Writer) {
                 self.0.write(writer);
             }
 
             fn read(
-                reader: &mut crate::encoding::codec::Reader<'_>,
-            ) -> Result<Self, crate::encoding::codec::Problem> {
+                reader: &mut crate::base::encoding::codec::Reader<'_>,
+            ) -> Result<Self, crate::base::encoding::codec::Problem> {
                 Stored::read(reader).map(Self)
             }
         }

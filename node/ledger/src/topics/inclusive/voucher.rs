@@ -5,12 +5,12 @@ use super::{
     Grams, InclusiveEvent, InclusiveReceipt, OwnerId, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherId,
     VoucherStatus, messages, positive_grams, record,
 };
-use crate::cluster::Series;
-use crate::holder::account::overflow;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{BankId, LedgerTime};
+use crate::base::validation::span;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{BankId, LedgerTime};
-use crate::validation::span;
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::overflow;
 
 /// Maximum number of vouchers that expire in one log entry, which bounds the entry's work.
 const EXPIRED_PER_ENTRY: usize = 1_000;

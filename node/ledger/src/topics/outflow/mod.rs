@@ -13,13 +13,13 @@ mod table_tests;
 mod undelivered;
 
 use self::recall::RegisteredDebit;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Fen, FreePosition, InstrumentCode, Quantity};
 use crate::claims::Claim;
-use crate::compliance::TransferCause;
 use crate::facts::Facts;
 use crate::ledger::Ledger;
-use crate::pre_trade::Asset;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Fen, FreePosition, InstrumentCode, Quantity};
+use crate::topics::compliance::TransferCause;
+use crate::topics::pre_trade::Asset;
 pub(crate) use table::{Cell, Condition, Purpose, Stage};
 
 /// Money or allowances that are about to leave an account, or to be encumbered.

@@ -1,11 +1,11 @@
 //! The allowances that an account must keep for its pending recalls.
 
 use super::Outflow;
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
 use crate::claims::Claim;
 use crate::ledger::Ledger;
-use crate::pre_trade::Asset;
 use crate::replay::OldRule;
-use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::topics::pre_trade::Asset;
 
 /// The allowances that an outflow takes from the `registered` position.
 #[derive(Clone, Copy, Debug)]

@@ -11,7 +11,7 @@ use self::Condition::{
     Freeze, PendingRecall, ProvincialAccount, Reservation, ReserveDebt, Restriction,
     UndeliveredTrades,
 };
-use crate::holder::Restricted::{self, Cash, Trading, Units};
+use crate::topics::holder::Restricted::{self, Cash, Trading, Units};
 
 /// A condition of an account that can block an outflow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use super::table::{Condition, Purpose};
-use crate::holder::Restricted;
+use crate::topics::holder::Restricted;
 
 const PAGES: [&str; 2] = ["docs/market/outflows.md", "docs/zh/market/outflows.md"];
 const HEADERS: [&str; 2] = [

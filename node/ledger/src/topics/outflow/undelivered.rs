@@ -1,9 +1,9 @@
 //! The allowances and money that an account must keep for its trades until they settle or fail.
 
 use super::Blocker;
+use crate::base::types::{AccountId, DayState, Fen, InstrumentCode, Quantity, Trade, TradeStatus};
 use crate::ledger::Ledger;
-use crate::pre_trade::Asset;
-use crate::types::{AccountId, DayState, Fen, InstrumentCode, Quantity, Trade, TradeStatus};
+use crate::topics::pre_trade::Asset;
 
 impl Ledger {
     /// Returns how much of an asset the account's undelivered trades need, if the outflow would

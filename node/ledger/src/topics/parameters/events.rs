@@ -1,9 +1,9 @@
 //! The events of the topic `parameters`, and the subjects under which they are indexed.
 
 use super::ParameterName;
-use crate::compliance::ComplianceYear;
+use crate::base::types::{Date, InstrumentCode};
 use crate::journal::{Subject, topic_events};
-use crate::types::{Date, InstrumentCode};
+use crate::topics::compliance::ComplianceYear;
 
 topic_events! {
     ParametersEvent;

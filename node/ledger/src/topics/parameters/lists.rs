@@ -4,7 +4,7 @@
 use std::fmt;
 
 use super::value::{Percent, digits};
-use crate::compliance::ComplianceYear;
+use crate::topics::compliance::ComplianceYear;
 
 /// The text form of an empty list.
 const NONE: &str = "none";

@@ -21,16 +21,16 @@ use std::collections::BTreeMap;
 
 pub use self::events::ParametersEvent;
 pub(crate) use self::tables::{ParametersTables, record};
-use crate::calendar::{beijing_date, day_after};
-use crate::encoding::codec::{Problem, Reader, Writer, known};
-use crate::encoding::stored::Stored;
+use crate::base::calendar::{beijing_date, day_after};
+use crate::base::encoding::codec::{Problem, Reader, Writer, known};
+use crate::base::encoding::stored::Stored;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, Date, LedgerTime};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::Table;
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::limits::HOLIDAYS_LIMIT;
-use crate::types::{AccountId, AccountKind, Date, LedgerTime};
-use crate::validation::text;
+use crate::store::Table;
+use crate::topics::settlement::limits::HOLIDAYS_LIMIT;
 pub use lists::{Source, Sources, Weights};
 use table::Dated;
 pub use table::{ParameterName, Scope, Scoped};
@@ -273,12 +273,12 @@ impl Ledger {
 
 impl Scope {
     #[must_use]
-    pub fn instrument(self) -> Option<crate::types::InstrumentCode> {
+    pub fn instrument(self) -> Option<crate::base::types::InstrumentCode> {
         if let Self::Instrument(instrument) = self { Some(instrument) } else { None }
     }
 
     #[must_use]
-    pub fn year(self) -> Option<crate::compliance::ComplianceYear> {
+    pub fn year(self) -> Option<crate::topics::compliance::ComplianceYear> {
         if let Self::Year(year) = self { Some(year) } else { None }
     }
 }

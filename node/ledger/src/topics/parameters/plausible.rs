@@ -1,13 +1,13 @@
 //! Rejects values that are well-formed but contradict another parameter or the calendar.
 
 use super::{ParameterName as Name, Scope, Setting, Value, YearDays, messages};
-use crate::calendar::{days_after, is_weekend};
-use crate::compliance::ComplianceYear;
+use crate::base::calendar::{days_after, is_weekend};
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date};
 use crate::ledger::Ledger;
-use crate::message::Message;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date};
+use crate::topics::compliance::ComplianceYear;
 
 impl Ledger {
     pub(super) fn check_plausible(&self, setting: &Setting, from: Date) -> Result<(), Rejection> {

@@ -1,7 +1,7 @@
 //! Generates `docs/reference/parameters.md` from the table of parameters.
 
 use super::{ParameterName, Scoped};
-use crate::types::Date;
+use crate::base::types::Date;
 
 /// The years whose defaults the reference lists.
 const YEARS: std::ops::RangeInclusive<u16> = 2023..=2027;

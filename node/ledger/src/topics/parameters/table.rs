@@ -8,9 +8,9 @@ use std::fmt;
 
 use super::lists::{Source, Sources, Weights};
 use super::value::{Controls, Form, Hours, Percent, Value, Vintages, YearDays};
-use crate::compliance::ComplianceYear;
-use crate::encoding::stored::stored_numbers;
-use crate::types::{Date, InstrumentCode, Quantity};
+use crate::base::encoding::stored::stored_numbers;
+use crate::base::types::{Date, InstrumentCode, Quantity};
+use crate::topics::compliance::ComplianceYear;
 
 /// The instrument or year to which a row applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::Parameters;
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::Stored;
+use crate::base::types::Date;
 use crate::claims::{ClaimCheck, Claimant};
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::Stored;
-use crate::records::{single_value, tables};
-use crate::types::Date;
+use crate::store::{single_value, tables};
 
 tables! {
-    ParametersTables in parameters;
+    pub(super) ParametersTables in parameters;
 
     Holidays() in holidays: BTreeSet<Date>, unless default;
     /// A dated value of a parameter.

@@ -4,13 +4,13 @@ use super::{
     Hours, ParameterName as Name, Percent, Scope, Source, Sources, Value, Vintages, Weights,
     YearDays, messages,
 };
-use crate::calendar::is_weekend;
-use crate::compliance::{ComplianceYear, Sector};
+use crate::base::calendar::is_weekend;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, Date, Fen, InstrumentCode, Price, Quantity};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::price::limits;
-use crate::types::{AccountId, AccountKind, Date, Fen, InstrumentCode, Price, Quantity};
+use crate::topics::compliance::{ComplianceYear, Sector};
+use crate::topics::settlement::price::limits;
 
 /// The lowest and highest allowed price for each kind of trade on a day. A pair is `None` if its
 /// upper limit would overflow `Price`.

@@ -10,11 +10,11 @@ use smallvec::SmallVec;
 
 use super::lists::{Source, Sources, Weights};
 use super::messages;
-use crate::compliance::ComplianceYear;
-use crate::encoding::codec::{Problem, Reader, Writer, known};
-use crate::encoding::stored::Stored;
-use crate::message::Message;
-use crate::types::{Date, Quantity};
+use crate::base::encoding::codec::{Problem, Reader, Writer, known};
+use crate::base::encoding::stored::Stored;
+use crate::base::message::Message;
+use crate::base::types::{Date, Quantity};
+use crate::topics::compliance::ComplianceYear;
 
 /// Maximum number of ranges in one value of hours or days.
 const SPANS_LIMIT: usize = 40;

@@ -4,10 +4,10 @@
 use super::check::FIELD;
 use super::repayment::remember;
 use super::{AgreedSale, Pledge, PledgeState, messages};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Fen, Quantity, Trade};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{Fen, Quantity, Trade};
+use crate::topics::outflow::{Outflow, Purpose};
 
 impl Ledger {
     /// Checks a trade against the agreement. Unlike an enforced sale, it obeys the firm's restrictions.

@@ -9,13 +9,13 @@ use super::loan::{Amendment, LoanParty, PendingAmendment};
 use super::offer::{OFFER_LIFE_LIMIT_MS, check_disposal_price};
 use super::state::{Pledge, RUNNING};
 use super::{PledgeEvent, messages, record};
-use crate::holder::is_officer;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Fen, LedgerTime, PledgeId};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{Fen, LedgerTime, PledgeId};
-use crate::validation::text;
+use crate::topics::holder::is_officer;
+use crate::topics::outflow::{Outflow, Purpose};
 
 /// The most assignments of one pledge. Its certificate lists them all.
 const ASSIGNMENTS_LIMIT: usize = 32;
@@ -128,7 +128,7 @@ impl Ledger {
 
     fn party_of(&self, actor: &str, pledge: &Pledge) -> Result<LoanParty, Rejection> {
         let is_assignee =
-            |bank: crate::types::BankId| require_party(actor, "bank", bank.0.into()).is_ok();
+            |bank: crate::base::types::BankId| require_party(actor, "bank", bank.0.into()).is_ok();
         if self.require_pledgor(actor, pledge).is_ok() {
             Ok(LoanParty::Firm)
         } else if require_pledgee(actor, pledge).is_ok() {

@@ -1,9 +1,9 @@
 //! The facts about a borrower that endanger its loans, and the lenders that may see them.
 
 use super::Pledge;
-use crate::compliance::ComplianceYear;
+use crate::base::types::{AccountId, Date, FreezeId, Quantity};
 use crate::ledger::Ledger;
-use crate::types::{AccountId, Date, FreezeId, Quantity};
+use crate::topics::compliance::ComplianceYear;
 
 /// The courts', the registry's and the provinces' claims on a borrower.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

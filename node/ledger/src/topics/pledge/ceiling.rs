@@ -1,17 +1,17 @@
 //! The maximum secured amount of a pledge, which caps the pledgee's claim.
 
 use super::{PledgeEvent, messages, record};
-use crate::calendar::DAY_MS;
+use crate::base::calendar::DAY_MS;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Fen, PledgeId};
+use crate::base::validation::text;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::pledge::check::{FIELD, require_state};
-use crate::pledge::command::PledgeOffer;
-use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{Fen, PledgeId};
-use crate::validation::text;
+use crate::topics::pledge::check::{FIELD, require_state};
+use crate::topics::pledge::command::PledgeOffer;
+use crate::topics::pledge::state::{Pledge, PledgeState};
 
 const CEILING: &str = "max_secured_yuan";
 /// The shortest time that a new pledge may give the pledgor to meet a margin call: one day.

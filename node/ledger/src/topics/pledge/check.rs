@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 
 use super::messages;
-use crate::holder::{institution, is_of_firm, is_officer};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, PledgeId};
 use crate::journal::Position;
 use crate::ledger::Ledger;
-use crate::pledge::state::{Pledge, PledgeState};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, PledgeId};
+use crate::topics::holder::{institution, is_of_firm, is_officer};
+use crate::topics::pledge::state::{Pledge, PledgeState};
 
 /// The name of the request field that most rejections of pledge commands report.
 pub(super) const FIELD: &str = "pledge_id";

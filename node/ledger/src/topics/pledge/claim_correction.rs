@@ -2,11 +2,11 @@
 
 use super::check::{FIELD, require_pledgee};
 use super::{Pledge, PledgeEvent, PledgeState, messages};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Fen, PledgeId};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{Fen, PledgeId};
 
 impl Ledger {
     /// Replaces the claim. Officers allowed a sale for the previous claim only, so a pledge under

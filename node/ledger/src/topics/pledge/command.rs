@@ -1,19 +1,19 @@
 //! Commands about pledges.
 
 use super::{AmendmentStep, PledgeState};
-use crate::correction::Correction;
-use crate::entry::Entry;
-use crate::facts::{Commitment, Facts};
-use crate::holder::is_of_firm;
-use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::pledge::state::PledgeTerms;
-use crate::receipt::Receipt;
-use crate::rejection::Rejection;
-use crate::replay::OldRule;
-use crate::types::{
+use crate::base::correction::Correction;
+use crate::base::rejection::Rejection;
+use crate::base::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, PledgeId, Price, Quantity, Trade,
 };
+use crate::entry::Entry;
+use crate::facts::{Commitment, Facts};
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::replay::OldRule;
+use crate::topics::holder::is_of_firm;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::pledge::state::PledgeTerms;
 
 /// A command about pledges.
 ///

@@ -1,11 +1,11 @@
 //! The value of a pledge at the last settled price, and its cover at the margin price.
 
-use crate::calendar::{beijing_day_number, day_number};
-use crate::instrument::Instrument;
+use crate::base::calendar::{beijing_day_number, day_number};
+use crate::base::types::{Date, DayState, Fen, PledgeId, Price, Quantity};
 use crate::ledger::Ledger;
-use crate::pledge::state::{Pledge, PledgeTerms, RUNNING};
 use crate::replay::OldRule;
-use crate::types::{Date, DayState, Fen, PledgeId, Price, Quantity};
+use crate::topics::instrument::Instrument;
+use crate::topics::pledge::state::{Pledge, PledgeTerms, RUNNING};
 
 /// Maximum age, in days, of a closing price that is used to value collateral.
 pub(super) const PRICE_LIFE_DAYS: i64 = 10;

@@ -2,14 +2,14 @@
 
 use super::check::{FIELD, require_pledgee};
 use super::{PledgeEvent, VerificationCode, messages, record};
-use crate::correction::Correction;
-use crate::encoding::stored::stored_struct;
+use crate::base::correction::Correction;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, LedgerTime, PledgeId};
 use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Date, LedgerTime, PledgeId};
 
 /// A command that lets a bank read a firm's encumbrances or a pledge.
 #[derive(Clone, Debug, PartialEq, Eq)]

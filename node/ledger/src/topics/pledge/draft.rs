@@ -2,14 +2,14 @@
 
 use super::check::require_party;
 use super::{PledgeEvent, PledgeOffer, PledgeState, PledgeTerms, messages, record};
-use crate::cluster::Series;
-use crate::encoding::stored::stored_struct;
-use crate::ledger::Ledger;
-use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
     AccountId, BankId, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price, Quantity,
 };
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::topics::cluster::Series;
 
 /// The most drafts in one list.
 const LIST_LIMIT: usize = 1_000;

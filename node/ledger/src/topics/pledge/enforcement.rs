@@ -2,22 +2,22 @@
 //! remainder goes to the pledgor.
 
 use super::{PledgeEvent, messages};
-use crate::calendar::beijing_day_end;
-use crate::cash::{
-    cash_debit_posting, into_control_account, minus, out_of_control_account, plus, positive_amount,
-};
-use crate::holder::account::overflow;
+use crate::base::calendar::beijing_day_end;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
+use crate::base::validation::text;
 use crate::journal::{CashControl, CashPosition, Position};
 use crate::ledger::Ledger;
-use crate::pledge::check::{FIELD, require_no_stay, require_pledgee, require_state};
-use crate::pledge::record;
-use crate::pledge::sale_reversal::CollateralSale;
-use crate::pledge::state::{Pledge, PledgeRef, PledgeState, RUNNING};
 use crate::receipt::{CashBalance, Receipt};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
-use crate::validation::text;
+use crate::topics::cash::{
+    cash_debit_posting, into_control_account, minus, out_of_control_account, plus, positive_amount,
+};
+use crate::topics::holder::account::overflow;
+use crate::topics::pledge::check::{FIELD, require_no_stay, require_pledgee, require_state};
+use crate::topics::pledge::record;
+use crate::topics::pledge::sale_reversal::CollateralSale;
+use crate::topics::pledge::state::{Pledge, PledgeRef, PledgeState, RUNNING};
 
 impl Ledger {
     /// Records the pledgee's declaration of a default, with a hash of its evidence. The pledgor's

@@ -3,11 +3,11 @@
 use super::{
     Amendment, LoanParty, PledgeDraft, PledgeRef, PledgeTerms, Substitution, UndertakingTerms,
 };
-use crate::journal::{Subject, topic_events};
-use crate::types::{
+use crate::base::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
     Quantity, TradeNumber,
 };
+use crate::journal::{Subject, topic_events};
 
 topic_events! {
     PledgeEvent;

@@ -3,8 +3,8 @@
 
 use super::cover::{PledgeView, WHOLE_BP, capped, divide_up, value};
 use super::messages;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{Fen, Price, Quantity};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Fen, Price, Quantity};
 
 /// An assumed fall of all prices, from 0 to 100 per cent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,11 +1,11 @@
 //! Moves allowances into and out of the `pledged` position within one account.
 
-use crate::holder::account::insufficient_holding;
+use crate::base::rejection::Rejection;
+use crate::base::types::{AccountId, FreePosition, InstrumentCode, Quantity};
 use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Holding;
-use crate::rejection::Rejection;
-use crate::types::{AccountId, FreePosition, InstrumentCode, Quantity};
+use crate::topics::holder::account::insufficient_holding;
 
 /// A quantity of one instrument in one account.
 #[derive(Clone, Copy, Debug)]

@@ -2,19 +2,19 @@
 
 use super::check::{FIELD, require_no_stay, require_pledgee, require_state};
 use super::{Pledge, PledgeEvent, PledgeRef, PledgeState, messages, record};
-use crate::cash::{
-    cash_credit_posting, cash_debit_posting, into_control_account, minus, out_of_control_account,
-    plus,
-};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, Fen, PledgeId, Quantity};
+use crate::base::validation::text;
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::outflow::Purpose;
 use crate::receipt::{CashBalance, Receipt};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, AccountKind, Fen, PledgeId, Quantity};
-use crate::validation::text;
+use crate::topics::cash::{
+    cash_credit_posting, cash_debit_posting, into_control_account, minus, out_of_control_account,
+    plus,
+};
+use crate::topics::outflow::Purpose;
 
 const INSURER: &str = "insurer_account_id";
 const IN_DEFAULT: [PledgeState; 2] = [PledgeState::Defaulted, PledgeState::Enforcing];

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::freeze::FreezeTarget;
+use crate::base::types::FreezeId;
 use crate::invariants::{BrokenInvariant, InvariantReport, count, ensure};
 use crate::ledger::Ledger;
-use crate::types::FreezeId;
+use crate::topics::freeze::FreezeTarget;
 
 impl Ledger {
     /// Checks the `pledged` and `frozen` positions against the pledges and freezes:

@@ -1,19 +1,19 @@
 //! The life of a pledge that both parties have agreed on: activation, added collateral and release.
 
 use super::{PledgeEvent, messages};
-use crate::cash::minus;
-use crate::holder::account::{overflow, positive_quantity};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{FreePosition, PledgeId, Quantity};
+use crate::base::validation::text;
 use crate::journal::Position;
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::pledge::check::{FIELD, require_no_stay, require_pledgee};
-use crate::pledge::cover::{PRICE_LIFE_DAYS, covers_debt};
-use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{FreePosition, PledgeId, Quantity};
-use crate::validation::text;
+use crate::topics::cash::minus;
+use crate::topics::holder::account::{overflow, positive_quantity};
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::pledge::check::{FIELD, require_no_stay, require_pledgee};
+use crate::topics::pledge::cover::{PRICE_LIFE_DAYS, covers_debt};
+use crate::topics::pledge::state::{Pledge, PledgeState};
 
 impl Ledger {
     /// Activates an accepted pledge. This is the registry's step, under maker-checker.

@@ -1,8 +1,8 @@
 //! The parts of a pledge that amendments add, and the debt that a pledge secures.
 
 use super::state::{Pledge, PledgeState};
-use crate::encoding::stored::{stored_numbers, stored_struct};
-use crate::types::{BankId, Date, Fen, InstrumentCode, LedgerTime, Price, Quantity};
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::types::{BankId, Date, Fen, InstrumentCode, LedgerTime, Price, Quantity};
 
 /// A change of a loan's terms. A term that is `None` stays as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

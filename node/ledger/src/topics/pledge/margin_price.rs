@@ -7,12 +7,12 @@
 use super::cover::PRICE_LIFE_DAYS;
 use super::state::{Pledge, PledgeState};
 use super::{PledgeEvent, record};
-use crate::calendar::days_after;
+use crate::base::calendar::days_after;
+use crate::base::types::{Date, InstrumentCode, Price};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::settlement::delivered_price::delivered_volumes;
-use crate::settlement::price::divide_half_up;
-use crate::types::{Date, InstrumentCode, Price};
+use crate::topics::settlement::delivered_price::delivered_volumes;
+use crate::topics::settlement::price::divide_half_up;
 
 impl Ledger {
     /// Returns the latest margin price of each instrument that has a margin price, with its date.

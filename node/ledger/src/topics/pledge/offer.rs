@@ -1,22 +1,22 @@
 //! The offer of a pledge by the pledgor, and its acceptance or refusal.
 
 use super::{Loan, PledgeEvent, messages, record};
-use crate::calendar::{DAY_MS, beijing_day_number, day_number};
-use crate::cluster::Series;
-use crate::holder::account::positive_quantity;
+use crate::base::calendar::{DAY_MS, beijing_day_number, day_number};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity};
+use crate::base::validation::{span, text};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::pledge::check::{FIELD, require_pledgee};
-use crate::pledge::command::PledgeOffer;
-use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
-use crate::pledge::goods::Goods;
-use crate::pledge::state::{Pledge, PledgeRef, PledgeState, PledgeTerms};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity};
-use crate::validation::{span, text};
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::positive_quantity;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::pledge::check::{FIELD, require_pledgee};
+use crate::topics::pledge::command::PledgeOffer;
+use crate::topics::pledge::cover::{PRICE_LIFE_DAYS, covers};
+use crate::topics::pledge::goods::Goods;
+use crate::topics::pledge::state::{Pledge, PledgeRef, PledgeState, PledgeTerms};
 
 /// Maximum validity of an offer: 30 days.
 pub const OFFER_LIFE_LIMIT_MS: i64 = 30 * DAY_MS;

@@ -1,15 +1,15 @@
 //! Payment of the pledgee's claim by the pledgor, which ends a default without a sale.
 
 use super::{PledgeEvent, messages};
-use crate::cash::{cash_debit_posting, into_control_account, minus, plus};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Fen, PledgeId, Quantity};
 use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
-use crate::outflow::Purpose;
-use crate::pledge::check::require_no_stay;
-use crate::pledge::state::PledgeState;
 use crate::receipt::{CashBalance, Receipt};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{Fen, PledgeId, Quantity};
+use crate::topics::cash::{cash_debit_posting, into_control_account, minus, plus};
+use crate::topics::outflow::Purpose;
+use crate::topics::pledge::check::require_no_stay;
+use crate::topics::pledge::state::PledgeState;
 
 impl Ledger {
     /// Pays part or all of the claim from the pledgor's money at the pledgee bank. Full payment

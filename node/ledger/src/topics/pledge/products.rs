@@ -1,14 +1,14 @@
 //! Commands about undertakings and insurers.
 
 use super::UndertakingTerms;
-use crate::correction::Correction;
+use crate::base::correction::Correction;
+use crate::base::rejection::Rejection;
+use crate::base::types::{AccountId, Fen, PledgeId};
 use crate::facts::{Commitment, Facts};
-use crate::holder::is_of_firm;
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::rejection::Rejection;
-use crate::types::{AccountId, Fen, PledgeId};
+use crate::topics::holder::is_of_firm;
+use crate::topics::outflow::{Outflow, Purpose};
 
 /// A command about an undertaking to pledge, or about the insurer of a pledge.
 #[derive(Clone, Debug, PartialEq, Eq)]

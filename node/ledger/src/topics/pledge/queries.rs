@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::cover::{PledgeCover, PledgeView};
 use super::state::{Pledge, PledgeFilter, PledgeRef};
-use crate::encoding::codec::CorruptRecord;
-use crate::eviction::EntryPage;
-use crate::holder::search::SearchText;
+use crate::base::encoding::codec::CorruptRecord;
+use crate::base::types::{
+    AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price,
+};
 use crate::ledger::Ledger;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price};
+use crate::store::EntryPage;
+use crate::topics::holder::search::SearchText;
 
 /// Some pledges, with everything that is needed to value them without access to the ledger.
 #[derive(Clone, Debug)]

@@ -2,8 +2,8 @@
 
 use super::state::{Pledge, PledgeNumbers, PledgeRef, PledgeTerms, Substitution};
 use super::{Loan, record};
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::{Stored, stored_struct};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::{Stored, stored_struct};
 use crate::ledger::Ledger;
 
 stored_struct!(PledgeTerms: contract, principal, maturity, reference_price, reference_date,

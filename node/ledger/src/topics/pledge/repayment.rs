@@ -2,10 +2,10 @@
 //! correction of a wrong amount.
 
 use super::{Amendment, EarlierLoan, Pledge, messages};
-use crate::cash::{minus, positive_amount};
-use crate::holder::search::SearchText;
-use crate::rejection::{Reason, Rejection};
-use crate::types::Fen;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::Fen;
+use crate::topics::cash::{minus, positive_amount};
+use crate::topics::holder::search::SearchText;
 
 /// The most documents, and the most sales, that a pledge remembers. That is over seven years of
 /// weekly repayments.

@@ -2,14 +2,14 @@
 
 use super::check::require_no_stay;
 use super::{PledgeEvent, PledgeState, messages, record};
-use crate::cash::{cash_debit_posting, out_of_control_account};
-use crate::compliance::{less_of, more_of};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, Fen, PledgeId, Quantity, Trade};
 use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
-use crate::outflow::Purpose;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, Date, Fen, PledgeId, Quantity, Trade};
+use crate::topics::cash::{cash_debit_posting, out_of_control_account};
+use crate::topics::compliance::{less_of, more_of};
+use crate::topics::outflow::Purpose;
 
 const TRADE: &str = "trade_number";
 

@@ -5,19 +5,19 @@ use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Included};
 
 use super::{Loan, record};
-use crate::collections::digest::hash_of;
-use crate::collections::number_index::NumberIndex;
-use crate::collections::segmented::Segmented;
-use crate::encoding::codec::Problem;
-use crate::encoding::stored::stored_numbers;
-use crate::eviction::{Entries, Evictable, evicts_ended_entries};
-use crate::holder::search::SearchText;
-use crate::ledger::Ledger;
-use crate::records::{RecordKey, Table};
-use crate::types::{
+use crate::base::collections::digest::hash_of;
+use crate::base::collections::number_index::NumberIndex;
+use crate::base::collections::segmented::Segmented;
+use crate::base::encoding::codec::Problem;
+use crate::base::encoding::stored::stored_numbers;
+use crate::base::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
     Quantity,
 };
+use crate::ledger::Ledger;
+use crate::records::RecordKey;
+use crate::store::{Entries, Evictable, Table, evicts_ended_entries};
+use crate::topics::holder::search::SearchText;
 
 /// The state of a pledge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

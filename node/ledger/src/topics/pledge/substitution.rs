@@ -4,20 +4,20 @@
 //! This is also how a pledge moves from an old vintage to a new one.
 
 use super::{PledgeEvent, messages};
-use crate::holder::account::positive_quantity;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{LedgerTime, PledgeId};
+use crate::base::validation::span;
 use crate::journal::Position;
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::pledge::check::{FIELD, require_no_stay, require_pledgee};
-use crate::pledge::command::SubstitutionOffer;
-use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
-use crate::pledge::goods::Goods;
-use crate::pledge::offer::{Lines, OFFER_LIFE_LIMIT_MS};
-use crate::pledge::state::{Pledge, RUNNING, Substitution};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{LedgerTime, PledgeId};
-use crate::validation::span;
+use crate::topics::holder::account::positive_quantity;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::pledge::check::{FIELD, require_no_stay, require_pledgee};
+use crate::topics::pledge::command::SubstitutionOffer;
+use crate::topics::pledge::cover::{PRICE_LIFE_DAYS, covers};
+use crate::topics::pledge::goods::Goods;
+use crate::topics::pledge::offer::{Lines, OFFER_LIFE_LIMIT_MS};
+use crate::topics::pledge::state::{Pledge, RUNNING, Substitution};
 
 impl Ledger {
     pub(super) fn offer_substitution(

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 
 use super::{Insurance, PledgeDraft, PledgeNumbers, Pledges, SearchConsent, Undertaking};
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, PledgeId, Price, Quantity};
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::ledger::Ledger;
-use crate::pledge::sale_reversal::CollateralSale;
-use crate::records::by_account_and_bank::ByAccountAndBank;
-use crate::records::{single_value, tables};
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, PledgeId, Price, Quantity};
+use crate::store::by_account_and_bank::ByAccountAndBank;
+use crate::store::{single_value, tables};
+use crate::topics::pledge::sale_reversal::CollateralSale;
 
 tables! {
-    PledgeTables in pledge;
+    pub(super) PledgeTables in pledge;
 
     Pledge(id: PledgeId) in pledges: Pledges;
     /// The last numbers assigned to pledges and freezes.

@@ -7,22 +7,22 @@ use super::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, PledgeCommand, PledgeEvent, PledgeOffer,
     PledgeTerms, messages, record,
 };
-use crate::calendar::{DAY_MS, beijing_midnight};
-use crate::cluster::Series;
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::{Stored, stored_struct};
-use crate::holder::account::positive_quantity;
-use crate::holder::institution;
-use crate::journal::EventKind;
-use crate::ledger::Ledger;
-use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::replay::OldRule;
-use crate::types::{
+use crate::base::calendar::{DAY_MS, beijing_midnight};
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::{Stored, stored_struct};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
     Quantity,
 };
-use crate::validation::text;
+use crate::base::validation::text;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::replay::OldRule;
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::positive_quantity;
+use crate::topics::holder::institution;
 
 /// Maximum number of one firm's open undertakings.
 pub const UNDERTAKINGS_LIMIT: usize = 16;

@@ -3,8 +3,8 @@
 use std::fmt;
 
 use super::messages;
-use crate::holder::search::SearchText;
-use crate::rejection::{Reason, Rejection};
+use crate::base::rejection::{Reason, Rejection};
+use crate::topics::holder::search::SearchText;
 
 /// A random number of 64 bits, which is written like `3F0A-91C2-77DE-0B45`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,14 +2,14 @@
 //! pledge.
 
 use super::{PledgeEvent, record};
+use crate::base::types::{Date, InstrumentCode, LedgerTime, PledgeId, Price};
 use crate::ledger::Ledger;
-use crate::pledge::state::PledgeState;
-use crate::types::{Date, InstrumentCode, LedgerTime, PledgeId, Price};
+use crate::topics::pledge::state::PledgeState;
 
 impl Ledger {
     /// Values all open pledges at a day's prices, and makes or ends margin calls accordingly.
     pub(crate) fn watch_pledges(&mut self, date: Date, closes: &[(InstrumentCode, Price)]) {
-        let moved = |pledge: &&crate::pledge::Pledge| {
+        let moved = |pledge: &&crate::topics::pledge::Pledge| {
             let close = closes.iter().find(|(code, _)| *code == pledge.instrument);
             close.is_some_and(|(_, close)| match pledge.state {
                 PledgeState::Active => self.is_short_of_cover(pledge, *close),

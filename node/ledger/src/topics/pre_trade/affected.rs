@@ -4,13 +4,13 @@
 //! here, because the feed then starts a new snapshot.
 
 use super::PreTradeEvent;
-use crate::cash::CashEvent;
-use crate::freeze::{FreezeEvent, FreezeTarget};
-use crate::holder::{HolderEvent, Restricted};
+use crate::base::types::{AccountId, Date, TradeNumber, TradeStatus};
 use crate::journal::{CashPosition, Event, EventKind, Position, Posting};
 use crate::ledger::Ledger;
-use crate::settlement::SettlementEvent;
-use crate::types::{AccountId, Date, TradeNumber, TradeStatus};
+use crate::topics::cash::CashEvent;
+use crate::topics::freeze::{FreezeEvent, FreezeTarget};
+use crate::topics::holder::{HolderEvent, Restricted};
+use crate::topics::settlement::SettlementEvent;
 
 /// The trades that an event settled. Events do not name the parties of trades.
 pub(super) enum SettledTrades<'a> {

@@ -21,12 +21,12 @@ use std::ops::RangeInclusive;
 use super::affected::{SettledTrades, named_accounts};
 use super::messages;
 use super::view::{PreTradeAccount, PreTradeMarket};
-use crate::history::Source;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date};
 use crate::ledger::Ledger;
-use crate::parameters::Percent;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date};
+use crate::topics::history::Source;
+use crate::topics::parameters::Percent;
 
 /// Maximum number of events that one step scans before it returns to its caller.
 const EVENTS_PER_STEP: u64 = 256;

@@ -1,8 +1,8 @@
 //! Converts between the value of purchases and their cost including the trading fee.
 
-use crate::cash::fee::fee_on;
-use crate::parameters::Percent;
-use crate::types::Fen;
+use crate::base::types::Fen;
+use crate::topics::cash::fee::fee_on;
+use crate::topics::parameters::Percent;
 
 /// Returns `value` plus the fee on it, which is rounded half up to the fen. Returns `None` on
 /// overflow.

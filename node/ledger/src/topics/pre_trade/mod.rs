@@ -14,10 +14,10 @@ mod view;
 
 pub use self::events::PreTradeEvent;
 pub(crate) use self::tables::{PreTradeTables, record};
-use crate::correction::Correction;
+use crate::base::correction::Correction;
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
 use crate::facts::Facts;
-use crate::outflow::Purpose;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
+use crate::topics::outflow::Purpose;
 pub use feed::{FeedPosition, FeedUpdate, PreTradeFeed};
 pub use orders::{ORDERS_PER_ACCOUNT_LIMIT, OrderReservation};
 pub use view::{

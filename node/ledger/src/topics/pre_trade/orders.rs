@@ -4,13 +4,13 @@
 //! reduces it, because a trade does not say which order it fills.
 
 use super::{Asset, PreTradeEvent, messages, record};
-use crate::collections::sha256::Sha256;
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::{Stored, stored_struct};
+use crate::base::collections::sha256::Sha256;
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::{Stored, stored_struct};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::requests::is_request_id;
-use crate::types::{AccountId, Date};
 
 /// Maximum number of one account's orders that have a reservation at the same time.
 pub const ORDERS_PER_ACCOUNT_LIMIT: usize = 10_000;

@@ -7,10 +7,10 @@
 use std::collections::BTreeMap;
 
 use super::{PreTradeEvent, record};
-use crate::cash::fee::fee_on;
+use crate::base::types::{AccountId, BankId, Fen, Quantity, Trade};
 use crate::entry::Chunk;
 use crate::ledger::Ledger;
-use crate::types::{AccountId, BankId, Fen, Quantity, Trade};
+use crate::topics::cash::fee::fee_on;
 
 impl Ledger {
     /// Counts the proceeds of the fully reserved trades in a chunk that has just been accepted.

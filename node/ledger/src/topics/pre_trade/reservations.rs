@@ -11,17 +11,17 @@ use std::collections::BTreeSet;
 use super::fees::with_fee;
 use super::view::sellable;
 use super::{Asset, PreTradeCommand, PreTradeEvent, ReleaseScope, messages, record};
-use crate::cash::positive_amount;
-use crate::holder::account::positive_quantity;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Quantity, Trade};
 use crate::invariants::BrokenInvariant;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::outflow::{Outflow, Purpose};
-use crate::parameters::Percent;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Quantity, Trade};
+use crate::topics::cash::positive_amount;
+use crate::topics::holder::account::positive_quantity;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::parameters::Percent;
 
 /// Maximum number of accounts in one `ReservationsEnded` event.
 const ACCOUNTS_PER_EVENT: usize = 1_000;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use crate::base::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::claims::{ClaimCheck, Claimant};
-use crate::pre_trade::OrderReservation;
-use crate::records::tables;
-use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
+use crate::store::tables;
+use crate::topics::pre_trade::OrderReservation;
 
 tables! {
-    PreTradeTables in pre_trade;
+    pub(super) PreTradeTables in pre_trade;
 
     /// The allowances that the exchange has reserved for an account's orders.
     ReservedAllowances(account: AccountId, instrument: InstrumentCode)

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 
 use super::fees::affordable;
+use crate::base::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Price, Quantity};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::parameters::{Percent, PriceLimits};
-use crate::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Price, Quantity};
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::parameters::{Percent, PriceLimits};
 
 /// The terms of trading on the latest settlement day.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -7,20 +7,22 @@
 use std::borrow::Cow;
 
 use super::{ProofEvent, messages, record};
-use crate::collections::sha256::Sha256;
-use crate::compliance::{ComplianceYear, EntryFilter, SurrenderState};
-use crate::emissions::IntensityPeriod;
-use crate::encoding::codec::Writer;
-use crate::encoding::stored::{Stored, stored_struct};
-use crate::holder::{bank_of, firm_of, is_of_firm};
+use crate::base::collections::sha256::Sha256;
+use crate::base::encoding::codec::Writer;
+use crate::base::encoding::stored::{Stored, stored_struct};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
+    AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity,
+};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::pledge::{Pledge, PledgeRef};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
+use crate::topics::compliance::{ComplianceYear, EntryFilter, SurrenderState};
+use crate::topics::emissions::IntensityPeriod;
+use crate::topics::holder::{bank_of, firm_of, is_of_firm};
+use crate::topics::pledge::{Pledge, PledgeRef};
 
 /// If an actor requests an identical certificate again within this time, it gets the existing one
 /// and no new event is recorded.

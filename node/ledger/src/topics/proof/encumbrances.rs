@@ -6,16 +6,16 @@
 use std::collections::BTreeMap;
 
 use super::ProofEvent;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::Rejection;
+use crate::base::types::{AccountId, Date, FreezeId, InstrumentCode, Quantity};
 use crate::claims::Claim;
-use crate::compliance::ComplianceYear;
-use crate::encoding::stored::stored_struct;
-use crate::freeze::FreezeTarget;
-use crate::holder::{Restricted, bank_of};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::rejection::Rejection;
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date, FreezeId, InstrumentCode, Quantity};
+use crate::topics::compliance::ComplianceYear;
+use crate::topics::freeze::FreezeTarget;
+use crate::topics::holder::{Restricted, bank_of};
 
 /// A firm's allowances and all claims on them. It names no lender, court or counterparty.
 #[derive(Clone, Debug, PartialEq, Eq)]

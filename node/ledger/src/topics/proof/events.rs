@@ -1,11 +1,11 @@
 //! The events of the topic `proof`, and the subjects under which they are indexed.
 
 use super::{EncumbranceReport, SigningRole, StatementFigures};
-use crate::compliance::ComplianceYear;
-use crate::emissions::{ClassIntensity, Figure, IntensityPeriod, Measure};
+use crate::base::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 use crate::journal::{Subject, topic_events};
-use crate::pledge::{PledgeRef, PledgeState};
-use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
+use crate::topics::compliance::ComplianceYear;
+use crate::topics::emissions::{ClassIntensity, Figure, IntensityPeriod, Measure};
+use crate::topics::pledge::{PledgeRef, PledgeState};
 
 topic_events! {
     ProofEvent;

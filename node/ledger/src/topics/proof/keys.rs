@@ -6,7 +6,7 @@ use std::ops::Deref;
 
 use super::{SigningKey, record};
 use crate::ledger::Ledger;
-use crate::records::Table;
+use crate::store::Table;
 
 /// All signing keys, including revoked keys. It dereferences to the map by public key.
 #[derive(Clone, Debug, Default)]

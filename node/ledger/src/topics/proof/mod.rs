@@ -17,13 +17,13 @@ pub use self::events::ProofEvent;
 use std::collections::BTreeMap;
 
 pub(crate) use self::tables::{ProofTables, record};
-use crate::correction::Correction;
+use crate::base::correction::Correction;
+use crate::base::rejection::Rejection;
+use crate::base::types::Date;
 use crate::entry::Entry;
 use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::Rejection;
-use crate::types::Date;
 pub(crate) use certificate::LastCertificate;
 pub use certificate::{CertificateSubject, Movement, StatementFigures};
 pub use encumbrances::{ComingSurrender, EncumbranceReport, InstrumentEncumbrances};

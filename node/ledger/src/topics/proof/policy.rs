@@ -2,12 +2,12 @@
 //! the previous one.
 
 use super::{ProofEvent, messages, record};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::validation::text;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::validation::text;
 
 /// Defines the signatures that a valid log checkpoint needs.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,18 +4,18 @@
 //! caller's name as one node reported it.
 
 use super::{ProofCommand, ProofEvent, messages, record};
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::Date;
+use crate::base::validation::text;
 use crate::command::Command;
-use crate::emissions::EmissionsCommand;
-use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::entry::Entry;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::Date;
-use crate::validation::text;
+use crate::topics::emissions::EmissionsCommand;
+use crate::topics::pledge::PledgeCommand;
 
 const SIGNATURE: &str = "signature";
 const KEY: &str = "public_key";

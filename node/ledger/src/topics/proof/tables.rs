@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::{LastCertificate, Policies, SigningKeys};
+use crate::base::types::Date;
 use crate::claims::{ClaimCheck, Claimant};
-use crate::eviction::Archive;
-use crate::records::tables;
-use crate::types::Date;
+use crate::store::{Archive, tables};
 
 tables! {
-    ProofTables in proof;
+    pub(super) ProofTables in proof;
 
     /// A signing policy for log checkpoints, keyed by the event that set it.
     Policy(event: u64) in policies: Policies;

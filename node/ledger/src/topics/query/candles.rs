@@ -2,10 +2,10 @@
 
 use std::ops::Bound;
 
+use crate::base::types::{Date, Fen, InstrumentCode, Price, Quantity};
 use crate::ledger::Ledger;
-use crate::query::views::DailyPrice;
-use crate::settlement::price::divide_half_up;
-use crate::types::{Date, Fen, InstrumentCode, Price, Quantity};
+use crate::topics::query::views::DailyPrice;
+use crate::topics::settlement::price::divide_half_up;
 
 /// One settled day of one instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

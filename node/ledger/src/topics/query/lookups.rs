@@ -2,13 +2,13 @@
 
 use std::ops::Bound;
 
+use crate::base::types::{AccountId, BankId, Date, InstrumentCode, TradeNumber};
 use crate::ledger::Ledger;
-use crate::query::views::{
+use crate::receipt::{Clearing, DaySummary};
+use crate::topics::query::views::{
     AccountView, BankView, DailyPrice, InstrumentView, Statement, StatusFilter, TradeRecord,
 };
-use crate::receipt::{Clearing, DaySummary};
-use crate::settlement::price::PriceLine;
-use crate::types::{AccountId, BankId, Date, InstrumentCode, TradeNumber};
+use crate::topics::settlement::price::PriceLine;
 
 impl Ledger {
     /// Returns an account with its holdings and cash.

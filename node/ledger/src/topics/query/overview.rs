@@ -1,11 +1,11 @@
 //! An overview of one account's current state. The cost of the query does not grow with the
 //! account's history.
 
-use crate::cash::{OpenWithdrawal, WithdrawalFilter};
+use crate::base::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Price};
 use crate::ledger::Ledger;
-use crate::query::views::{AccountView, TradeRecord};
-use crate::settlement::day::Day;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Price};
+use crate::topics::cash::{OpenWithdrawal, WithdrawalFilter};
+use crate::topics::query::views::{AccountView, TradeRecord};
+use crate::topics::settlement::day::Day;
 
 /// Maximum number of held trades that an overview lists.
 const HELD_TRADES: usize = 100;

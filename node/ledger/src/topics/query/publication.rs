@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use super::{QueryEvent, messages, record};
-use crate::compliance::{ComplianceYear, ObligationTotals, ProvinceCode};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, DayState, Fen, InstrumentCode, Price, Quantity};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::parameters::{Percent, Weights};
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::day::Day;
-use crate::settlement::price::divide_half_up;
-use crate::types::{Date, DayState, Fen, InstrumentCode, Price, Quantity};
-use crate::validation::text;
+use crate::topics::compliance::{ComplianceYear, ObligationTotals, ProvinceCode};
+use crate::topics::parameters::{Percent, Weights};
+use crate::topics::settlement::day::Day;
+use crate::topics::settlement::price::divide_half_up;
 
 /// The total quantity and amount of a set of trades.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

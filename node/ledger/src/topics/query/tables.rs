@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::publication::EarlierTotals;
+use crate::base::types::InstrumentCode;
 use crate::claims::{ClaimCheck, Claimant};
-use crate::records::tables;
-use crate::types::InstrumentCode;
+use crate::store::tables;
 
 tables! {
-    QueryTables in query;
+    pub(super) QueryTables in query;
 
     /// An instrument's trading totals from before the registry's first settlement day.
     EarlierTotals(instrument: InstrumentCode)

@@ -1,12 +1,12 @@
 //! The total holdings of all accounts. They are maintained incrementally, so that a query need not
 //! sum millions of accounts.
 
-use crate::balances::BalancesView;
-use crate::compliance::Retired;
+use crate::base::types::{AccountId, Date, InstrumentCode, Price, Quantity};
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
 use crate::receipt::Holding;
-use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
+use crate::topics::balances::BalancesView;
+use crate::topics::compliance::Retired;
 
 /// The total of each position over all accounts. An account whose balances have changed is left out
 /// until they are hashed again. These totals are not stored, but rebuilt on loading.

@@ -1,12 +1,12 @@
 //! The results of queries.
 
-use crate::cash::{ControlAccounts, ReportedBalance};
-use crate::compliance::Retired;
-use crate::query::publication::Volume;
-use crate::receipt::{CashBalance, Holding};
-use crate::types::{
+use crate::base::types::{
     AccountId, AccountKind, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade, TradeStatus,
 };
+use crate::receipt::{CashBalance, Holding};
+use crate::topics::cash::{ControlAccounts, ReportedBalance};
+use crate::topics::compliance::Retired;
+use crate::topics::query::publication::Volume;
 
 /// One account with its holdings and cash.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,16 +4,16 @@ use super::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
     RepoEvent, RepoId, RepoShortage, RepoState, RepoTerms, messages, record,
 };
-use crate::calendar::{beijing_day_number, day_number};
-use crate::cluster::Series;
-use crate::holder::account::{overflow, positive_quantity};
+use crate::base::calendar::{beijing_day_number, day_number};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, LedgerTime};
+use crate::base::validation::{span, text};
 use crate::ledger::Ledger;
-use crate::outflow::Blocker;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, LedgerTime};
-use crate::validation::{span, text};
+use crate::topics::cluster::Series;
+use crate::topics::holder::account::{overflow, positive_quantity};
+use crate::topics::outflow::Blocker;
 
 impl Ledger {
     pub(crate) fn last_repo_number(&self) -> u64 {

@@ -1,8 +1,8 @@
 //! The events of the topic `repo`, and the subjects under which they are indexed.
 
 use super::{RepoId, RepoShortage, RepoTerms};
+use crate::base::types::{AccountId, LedgerTime};
 use crate::journal::{Subject, topic_events};
-use crate::types::{AccountId, LedgerTime};
 
 topic_events! {
     RepoEvent;

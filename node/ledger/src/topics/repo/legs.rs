@@ -2,12 +2,12 @@
 //! other.
 
 use super::{RepoShortage, RepoTerms};
+use crate::base::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
-use crate::outflow::{Blocker, Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding};
 use crate::replay::RepoPayment;
-use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
+use crate::topics::outflow::{Blocker, Outflow, Purpose};
 
 /// One leg of a repo. The `giver` delivers allowances to the `taker`, and the `taker` pays `amount`
 /// for them.

@@ -15,15 +15,15 @@ mod types;
 
 pub use self::events::RepoEvent;
 pub(crate) use self::tables::{RepoTables, record};
-use crate::calendar::{DAY_MS, beijing_day_end, beijing_midnight};
-use crate::correction::Correction;
+use crate::base::calendar::{DAY_MS, beijing_day_end, beijing_midnight};
+use crate::base::correction::Correction;
+use crate::base::rejection::Rejection;
+use crate::base::types::{AccountId, Date, Fen};
 use crate::facts::{Commitment, Facts};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::rejection::Rejection;
 use crate::replay::OldRule;
-use crate::types::{AccountId, Date, Fen};
+use crate::topics::outflow::{Outflow, Purpose};
 pub(crate) use state::Repos;
 pub use types::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
 

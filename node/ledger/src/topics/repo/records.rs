@@ -1,12 +1,12 @@
 //! The stored form, the invariants and the queries of repos.
 
 use super::{Repo, RepoId, RepoState, RepoTerms};
-use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::encoding::stored::{Stored, stored_struct};
-use crate::eviction::EntryPage;
+use crate::base::encoding::codec::{Problem, Reader, Writer};
+use crate::base::encoding::stored::{Stored, stored_struct};
+use crate::base::types::AccountId;
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
-use crate::types::AccountId;
+use crate::store::EntryPage;
 
 stored_struct!(
     RepoTerms: seller, buyer, seller_bank, buyer_bank, instrument, quantity, opening_price,

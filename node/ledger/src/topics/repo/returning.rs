@@ -5,10 +5,10 @@
 
 use super::contract::wrong_state;
 use super::{Repo, RepoEvent, RepoId, RepoShortage, RepoState, RepoTerms, messages, record};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, LedgerTime};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, LedgerTime};
 
 /// Maximum number of due repos that one log entry processes, which bounds the entry's work.
 const DUE_REPOS_PER_ENTRY: usize = 1_000;

@@ -4,11 +4,11 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Repo, RepoId, RepoState, record};
-use crate::collections::number_index::NumberIndex;
-use crate::encoding::codec::Problem;
-use crate::eviction::{Entries, Evictable, evicts_ended_entries};
-use crate::records::{RecordKey, Table};
-use crate::types::{AccountId, LedgerTime, Quantity};
+use crate::base::collections::number_index::NumberIndex;
+use crate::base::encoding::codec::Problem;
+use crate::base::types::{AccountId, LedgerTime, Quantity};
+use crate::records::RecordKey;
+use crate::store::{Entries, Evictable, Table, evicts_ended_entries};
 
 /// All repos.
 #[derive(Clone, Debug, Default)]

@@ -3,10 +3,10 @@
 use super::{RepoId, Repos};
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::ledger::Ledger;
-use crate::records::tables;
+use crate::store::tables;
 
 tables! {
-    RepoTables in repo;
+    pub(super) RepoTables in repo;
 
     Repo(id: RepoId) in repos: Repos;
 }

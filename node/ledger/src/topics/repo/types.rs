@@ -1,13 +1,12 @@
 //! Types of repos.
 
-use crate::calendar::beijing_midnight;
-use crate::encoding::stored::stored_numbers;
-use crate::rejection::Reason;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Price, Quantity};
-
-/// Number of a repo, assigned in order from 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RepoId(pub u64);
+use crate::base::calendar::beijing_midnight;
+use crate::base::encoding::stored::stored_numbers;
+use crate::base::rejection::Reason;
+pub use crate::base::types::RepoId;
+use crate::base::types::{
+    AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Price, Quantity,
+};
 
 /// The terms of a repo: its parties, both legs and the return date.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,14 +7,14 @@ use super::{
     ApprovedKey, RosterEntry, RosterEvent, account_of, check_identity, messages, participant_of,
     record,
 };
-use crate::compliance::ProvinceCode;
-use crate::holder::DailyTotals;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, AccountKind};
-use crate::validation::text;
+use crate::topics::compliance::ProvinceCode;
+use crate::topics::holder::DailyTotals;
 
 const PARTICIPANT: &str = "participant";
 const PERSON: &str = "person";

@@ -16,16 +16,16 @@ use std::sync::Arc;
 pub use self::application::{Applicant, Application, NewPerson};
 pub use self::events::RosterEvent;
 pub(crate) use self::tables::{RosterTables, record};
-use crate::collections::sha256::Sha256;
-use crate::correction::Correction;
-use crate::encoding::stored::stored_struct;
+use crate::base::collections::sha256::Sha256;
+use crate::base::correction::Correction;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, LedgerTime};
 use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::Table as _;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, LedgerTime};
+use crate::store::Table as _;
 
 /// Maximum number of persons on one participant's roster.
 pub const ROSTER_LIMIT: usize = 1_000;

@@ -5,12 +5,12 @@
 //! otherwise stop the market and lock out everybody who can reinstate.
 
 use super::{RosterEntry, RosterEvent, Suspension, check_identity, messages, participant_of};
-use crate::holder::{firm_of, is_officer};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::Table as _;
-use crate::rejection::{Reason, Rejection};
-use crate::validation::text;
+use crate::store::Table as _;
+use crate::topics::holder::{firm_of, is_officer};
 
 const IDENTITY: &str = "identity";
 

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::RosterEntry;
+use crate::base::types::LedgerTime;
 use crate::claims::{ClaimCheck, Claimant};
-use crate::records::{Table, tables};
-use crate::types::LedgerTime;
+use crate::store::{Table, tables};
 
 tables! {
-    RosterTables in roster;
+    pub(super) RosterTables in roster;
 
     /// A person of a participant. The key is the hash of each name.
     Roster(participant: [u8; 32], identity: [u8; 32]) in persons: Persons;

@@ -1,10 +1,10 @@
 //! The compact encoding of one account's trades in a node's statement index.
 
-use crate::encoding::codec::{Problem, Reader, Writer, known};
-use crate::encoding::trades::{status_from_number, status_number};
-use crate::formats::{kind_from_number, kind_number};
-use crate::query::views::TradeRecord;
-use crate::types::{AccountId, BankId, LedgerTime, Price, Quantity, Trade, TradeNumber};
+use crate::base::encoding::codec::{Problem, Reader, Writer, known};
+use crate::base::encoding::trades::{status_from_number, status_number};
+use crate::base::formats::{kind_from_number, kind_number};
+use crate::base::types::{AccountId, BankId, LedgerTime, Price, Quantity, Trade, TradeNumber};
+use crate::topics::query::views::TradeRecord;
 
 /// Encodes trades for [`decode_trades`]. A typical trade takes about 35 bytes.
 #[must_use]
@@ -68,7 +68,7 @@ fn decode_trade(reader: &mut Reader<'_>) -> Result<TradeRecord, Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::{HeldReason, InstrumentCode, TradeKind, TradeStatus};
+    use crate::base::types::{HeldReason, InstrumentCode, TradeKind, TradeStatus};
 
     #[test]
     fn the_largest_values_survive_and_a_cut_trade_is_refused() {

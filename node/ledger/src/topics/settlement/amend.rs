@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 
 use super::{SettlementEvent, messages, record};
-use crate::holder::account::overflow;
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, DayState, InstrumentCode, Trade, TradeNumber, TradeStatus};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
-use crate::message::Message;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::day::{Day, Slot, Totals};
-use crate::settlement::places_so_far::LazyTradesByAccount;
-use crate::settlement::price::PriceLine;
-use crate::settlement::trade::{Place, TradeCheck};
-use crate::types::{Date, DayState, InstrumentCode, Trade, TradeNumber, TradeStatus};
-use crate::validation::text;
+use crate::topics::holder::account::overflow;
+use crate::topics::settlement::day::{Day, Slot, Totals};
+use crate::topics::settlement::places_so_far::LazyTradesByAccount;
+use crate::topics::settlement::price::PriceLine;
+use crate::topics::settlement::trade::{Place, TradeCheck};
 
 /// The dispute reason of a day whose manifest an amendment has made obsolete.
 const AMENDED: &str = "AMENDED";

@@ -5,23 +5,23 @@
 //! another notice.
 
 use super::{SettlementEvent, messages, record};
-use crate::calendar::beijing_ms_of_day;
-use crate::compliance::{ProvinceCode, less_of, more_of};
-use crate::encoding::stored::{stored_numbers, stored_struct};
-use crate::holder::account::positive_quantity;
+use crate::base::calendar::beijing_ms_of_day;
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
+    AccountId, AccountKind, Date, DayState, InstrumentCode, Price, Quantity, Trade, TradeKind,
+};
+use crate::base::validation::text;
 use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::outflow::{Outflow, Purpose};
-use crate::parameters::Hours;
-use crate::query::views::TradeRecord;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{
-    AccountId, AccountKind, Date, DayState, InstrumentCode, Price, Quantity, Trade, TradeKind,
-};
-use crate::validation::text;
+use crate::topics::compliance::{ProvinceCode, less_of, more_of};
+use crate::topics::holder::account::positive_quantity;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::parameters::Hours;
+use crate::topics::query::views::TradeRecord;
 
 /// Maximum number of auction notices per day.
 pub const AUCTIONS_PER_DAY_LIMIT: u32 = 100;

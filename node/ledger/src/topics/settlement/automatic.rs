@@ -7,13 +7,13 @@
 use super::day::Day;
 use super::limits::{DEFAULT_TOPUP_WINDOW_MS, DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT};
 use super::{messages, record};
-use crate::calendar::{beijing_midnight, days_after};
+use crate::base::calendar::{beijing_midnight, days_after};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, DayState, LedgerTime, Trade, TradeNumber};
 use crate::ledger::Ledger;
-use crate::query::views::StatusFilter;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, BankId, Date, DayState, LedgerTime, Trade, TradeNumber};
+use crate::topics::query::views::StatusFilter;
 
 /// The most steps in one log entry. They take a day of one delivery step to its fees.
 const STEPS_PER_ENTRY: usize = 3;

@@ -10,18 +10,18 @@ use std::ops::Range;
 use smallvec::SmallVec;
 
 use super::{SettlementEvent, messages, record};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, DayState, InstrumentCode, Trade, TradeNumber, TradeStatus};
 use crate::entry::Chunk;
-use crate::holder::account::overflow;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::day::{Batch, ChunkMark, Day, Slot, Totals};
-use crate::settlement::limits::TRADES_PER_CHUNK_LIMIT;
-use crate::settlement::price::PriceLine;
-use crate::settlement::trade::{Place, TradeCheck, check_number};
-use crate::settlement::trades::Trades;
-use crate::types::{Date, DayState, InstrumentCode, Trade, TradeNumber, TradeStatus};
+use crate::topics::holder::account::overflow;
+use crate::topics::settlement::day::{Batch, ChunkMark, Day, Slot, Totals};
+use crate::topics::settlement::limits::TRADES_PER_CHUNK_LIMIT;
+use crate::topics::settlement::price::PriceLine;
+use crate::topics::settlement::trade::{Place, TradeCheck, check_number};
+use crate::topics::settlement::trades::Trades;
 
 /// A day's totals, prices and volumes as they will be once some new trades are accepted. Nothing is
 /// stored until all of those trades are validated.

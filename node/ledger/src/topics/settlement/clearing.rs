@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use prefetch_index::prefetch_index;
 
 use super::{SettlementEvent, messages, record};
-use crate::formats::{BankClearing, CashLine, ClearingHasher, GoodsLine};
+use crate::base::formats::{BankClearing, CashLine, ClearingHasher, GoodsLine};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Quantity, Trade};
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::receipt::{Clearing, Receipt};
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::day::Day;
-use crate::settlement::places::TradesByAccount;
-use crate::settlement::places_so_far::LazyTradesByAccount;
-use crate::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Quantity, Trade};
+use crate::topics::settlement::day::Day;
+use crate::topics::settlement::places::TradesByAccount;
+use crate::topics::settlement::places_so_far::LazyTradesByAccount;
 
 /// The dispute reason that is stored when the exchange's clearing hash differs.
 const HASH_MISMATCH: &str = "HASH_MISMATCH";

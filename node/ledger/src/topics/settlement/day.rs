@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 
 use super::messages;
-use crate::collections::digest::HashSum;
-use crate::ledger::Ledger;
-use crate::message::Message;
-use crate::query::views::TradeRecord;
-use crate::receipt::{Clearing, DaySummary, Receipt};
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::chunk::stored_index;
-use crate::settlement::price::PriceLine;
-use crate::settlement::statement::Objection;
-use crate::settlement::trades::DayTrades;
-use crate::types::{
+use crate::base::collections::digest::HashSum;
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
     AccountId, Date, DayState, Fen, InstrumentCode, LedgerTime, Quantity, Trade, TradeNumber,
     TradeStatus,
 };
+use crate::ledger::Ledger;
+use crate::receipt::{Clearing, DaySummary, Receipt};
+use crate::topics::query::views::TradeRecord;
+use crate::topics::settlement::chunk::stored_index;
+use crate::topics::settlement::price::PriceLine;
+use crate::topics::settlement::statement::Objection;
+use crate::topics::settlement::trades::DayTrades;
 
 /// One settlement day. It dereferences to its `DayHead`.
 #[derive(Clone, Debug)]

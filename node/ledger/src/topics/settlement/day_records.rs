@@ -7,13 +7,13 @@ use super::day::{Day, DayHead, Totals};
 use super::price::{PriceLine, PriceRange};
 use super::record;
 use super::statement::Objection;
-use crate::encoding::codec::{Problem, Reader, Writer, known};
-use crate::encoding::stored::Stored;
-use crate::formats::BankClearing;
-use crate::query::publication::Volume;
+use crate::base::encoding::codec::{Problem, Reader, Writer, known};
+use crate::base::encoding::stored::Stored;
+use crate::base::formats::BankClearing;
+use crate::base::types::{BankId, Date, DayState, Fen, LedgerTime, Price, Quantity};
 use crate::receipt::Clearing;
-use crate::records::{Removable, Table};
-use crate::types::{BankId, Date, DayState, Fen, LedgerTime, Price, Quantity};
+use crate::store::{Removable, Table};
+use crate::topics::query::publication::Volume;
 
 /// All settlement days, by date.
 #[derive(Clone, Debug, Default)]

@@ -4,17 +4,17 @@ use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use crate::collections::digest::{Digest, HashSum};
-use crate::encoding::codec::CorruptRecord;
-use crate::eviction::RecordStore;
+use crate::base::collections::digest::{Digest, HashSum};
+use crate::base::encoding::codec::CorruptRecord;
+use crate::base::types::{AccountId, Date, DayState, Trade};
 use crate::ledger::Ledger;
-use crate::query::views::TradeRecord;
-use crate::records::{Marked, corrupt_day};
-use crate::settlement::day::Day;
-use crate::settlement::places::TradesByAccount;
-use crate::settlement::trade_records::{read_trades, trade_prefixes};
-use crate::settlement::trades::{DayTrades, LoadedDay};
-use crate::types::{AccountId, Date, DayState, Trade};
+use crate::records::corrupt_day;
+use crate::store::{Marked, RecordStore};
+use crate::topics::query::views::TradeRecord;
+use crate::topics::settlement::day::Day;
+use crate::topics::settlement::places::TradesByAccount;
+use crate::topics::settlement::trade_records::{read_trades, trade_prefixes};
+use crate::topics::settlement::trades::{DayTrades, LoadedDay};
 
 /// Maximum total number of trades in the cache of loaded days. A trade takes about 70 bytes.
 const CACHED_TRADES_LIMIT: u64 = 1 << 17;
@@ -31,7 +31,7 @@ const DAYS_WITH_SUMS: usize = 520;
 
 /// The evicted days that have been loaded again.
 #[derive(Debug, Default)]
-pub(crate) struct DayCache {
+struct DayCache {
     /// Held while a query loads a day, so that concurrent queries load it only once. A command never
     /// takes this lock, because it would wait behind the queries.
     reading: Mutex<()>,
@@ -43,6 +43,10 @@ pub(crate) struct DayCache {
 }
 
 impl RecordStore {
+    fn days(&self) -> &DayCache {
+        self.cache()
+    }
+
     /// Returns an evicted day with its trades, from the cache or the store. An evicted day never
     /// changes.
     pub(crate) fn day(&self, away: &Day) -> Result<Arc<Day>, CorruptRecord> {
@@ -63,21 +67,21 @@ impl RecordStore {
         let day = match self.at_hand(away) {
             Some(day) => day,
             None => {
-                let _turn = self.days.reading.lock().unwrap_or_else(PoisonError::into_inner);
+                let _turn = self.days().reading.lock().unwrap_or_else(PoisonError::into_inner);
                 self.day(away)?
             }
         };
-        let mut fetched = self.days.fetched.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut fetched = self.days().fetched.lock().unwrap_or_else(PoisonError::into_inner);
         fetched.retain(|other| other.strong_count() > 0 && other.as_ptr() != Arc::as_ptr(&day));
         fetched.push(Arc::downgrade(&day));
         Ok(day)
     }
 
     fn at_hand(&self, away: &Day) -> Option<Arc<Day>> {
-        let mut days = self.days.at_hand.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut days = self.days().at_hand.lock().unwrap_or_else(PoisonError::into_inner);
         let is_it = |day: &Arc<Day>| day.date == away.date && day.records == away.records;
         let Some(at) = days.iter().position(is_it) else {
-            let fetched = self.days.fetched.lock().unwrap_or_else(PoisonError::into_inner);
+            let fetched = self.days().fetched.lock().unwrap_or_else(PoisonError::into_inner);
             return fetched.iter().filter_map(Weak::upgrade).find(is_it);
         };
         let day = days.remove(at)?;
@@ -88,7 +92,7 @@ impl RecordStore {
     fn keep(&self, day: &Arc<Day>) {
         // Freeing a large day takes time, so that happens after the cache is unlocked.
         let mut removed = Vec::new();
-        let mut days = self.days.at_hand.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut days = self.days().at_hand.lock().unwrap_or_else(PoisonError::into_inner);
         days.retain(|other| other.date != day.date);
         days.push_back(Arc::clone(day));
         let trades = |days: &VecDeque<Arc<Day>>| {

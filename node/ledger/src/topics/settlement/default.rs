@@ -6,18 +6,18 @@
 //! sources cannot cover the whole shortfall.
 
 use super::{SettlementEvent, messages, record};
-use crate::cash::{ControlAccounts, Credit, into_control_account, out_of_control_account};
-use crate::compliance::{less_of, more_of};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
+    AccountId, Date, Fen, HeldReason, InstrumentCode, Quantity, Trade, TradeStatus,
+};
 use crate::journal::{CashControl, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::outflow::{Outflow, Purpose};
-use crate::parameters::{CoverTerms, Source};
 use crate::receipt::{Receipt, TradeResult};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{
-    AccountId, Date, Fen, HeldReason, InstrumentCode, Quantity, Trade, TradeStatus,
-};
+use crate::topics::cash::{ControlAccounts, Credit, into_control_account, out_of_control_account};
+use crate::topics::compliance::{less_of, more_of};
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::parameters::{CoverTerms, Source};
 
 /// The document reference that is recorded when the reserve covers a default automatically, without
 /// a decision by officers.

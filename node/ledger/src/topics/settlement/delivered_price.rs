@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use super::day::Day;
 use super::price::divide_half_up;
 use super::record;
+use crate::base::types::{Date, DayState, InstrumentCode, Price, TradeKind, TradeStatus};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::{Date, DayState, InstrumentCode, Price, TradeKind, TradeStatus};
 
 impl Ledger {
     /// Returns an instrument's delivered price, or `None` if the published close applies.

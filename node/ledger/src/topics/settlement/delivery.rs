@@ -5,14 +5,16 @@
 //! therefore delivers nothing twice, and a new leader can continue after the last committed step.
 
 use super::{SettlementEvent, messages, record};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{
+    AccountId, Date, DayState, Fen, HeldReason, Quantity, Trade, TradeStatus,
+};
 use crate::ledger::{Ledger, READ_AHEAD};
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding, Receipt, TradeResult};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::day::{Day, DayHead, Slot};
-use crate::settlement::limits::DELIVERY_STEP_LIMIT;
-use crate::types::{AccountId, Date, DayState, Fen, HeldReason, Quantity, Trade, TradeStatus};
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::settlement::day::{Day, DayHead, Slot};
+use crate::topics::settlement::limits::DELIVERY_STEP_LIMIT;
 
 /// The buyer's and the seller's balances as they will be after a trade. They are computed before
 /// anything moves.

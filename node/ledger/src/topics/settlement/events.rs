@@ -1,11 +1,11 @@
 //! The events of the topic `settlement`, and the subjects under which they are indexed.
 
 use super::auction::AuctionNotice;
-use crate::journal::{Subject, topic_events};
-use crate::types::{
+use crate::base::types::{
     AccountId, Date, Fen, InstrumentCode, LedgerTime, Price, Quantity, Trade, TradeNumber,
     TradeStatus,
 };
+use crate::journal::{Subject, topic_events};
 
 topic_events! {
     SettlementEvent;

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::{SettlementEvent, messages};
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, DayState, HeldReason, Trade, TradeNumber, TradeStatus};
 use crate::ledger::Ledger;
-use crate::message::Message;
 use crate::receipt::{Receipt, TradeResult};
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::day::Day;
-use crate::settlement::limits::HELD_TRADES_LIMIT;
-use crate::types::{Date, DayState, HeldReason, Trade, TradeNumber, TradeStatus};
+use crate::topics::settlement::day::Day;
+use crate::topics::settlement::limits::HELD_TRADES_LIMIT;
 
 /// A held trade, with its index in the day and the reason why it is held.
 type Held = (u32, Trade, HeldReason);

@@ -2,15 +2,15 @@
 //! rejected.
 
 use super::messages;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, HeldReason, Quantity, Trade, TradeStatus};
 use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Receipt, TradeResult};
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::chunk::{Tally, check_trade_capacity, stored_index};
-use crate::settlement::day::{Batch, Day};
-use crate::settlement::delivery::{Legs, SettlementSupport};
-use crate::settlement::trade::{Place, TradeCheck, check_number};
-use crate::types::{Date, HeldReason, Quantity, Trade, TradeStatus};
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::settlement::chunk::{Tally, check_trade_capacity, stored_index};
+use crate::topics::settlement::day::{Batch, Day};
+use crate::topics::settlement::delivery::{Legs, SettlementSupport};
+use crate::topics::settlement::trade::{Place, TradeCheck, check_number};
 
 /// A validated single trade, with the balances and totals that will result.
 pub(crate) struct SingleTrade {

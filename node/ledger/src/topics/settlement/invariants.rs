@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use super::clearing::check_balance;
 use super::day::{Day, Totals, state_name};
 use super::price::PriceLine;
+use crate::base::types::{DayState, TradeStatus};
 use crate::invariants::{BrokenInvariant, InvariantReport, count, ensure};
 use crate::ledger::Ledger;
-use crate::types::{DayState, TradeStatus};
 
 impl Ledger {
     /// Checks every settlement day against its trades, and the order of the days.

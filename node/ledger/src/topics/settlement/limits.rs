@@ -1,6 +1,6 @@
 //! Size limits of commands, which bound the work per log entry.
 
-use crate::calendar::DAY_MS;
+use crate::base::calendar::DAY_MS;
 
 /// Maximum number of trades in one chunk.
 pub const TRADES_PER_CHUNK_LIMIT: usize = 8_192;

@@ -3,15 +3,15 @@
 
 use super::{SettlementEvent, messages, record};
 use crate::Digest;
-use crate::amount::format_yuan;
+use crate::base::amount::format_yuan;
+use crate::base::formats::TradesHasher;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, DayState};
 use crate::entry::Manifest;
-use crate::formats::TradesHasher;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::day::Day;
-use crate::types::{Date, DayState};
+use crate::topics::settlement::day::Day;
 
 impl Ledger {
     pub(crate) fn submit_manifest(

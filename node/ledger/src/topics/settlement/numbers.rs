@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::collections::segmented::Segmented;
-use crate::settlement::chunk::stored_index;
-use crate::settlement::day::Slot;
-use crate::types::TradeNumber;
+use crate::base::collections::segmented::Segmented;
+use crate::base::types::TradeNumber;
+use crate::topics::settlement::chunk::stored_index;
+use crate::topics::settlement::day::Slot;
 
 /// A late number is inserted into a sorted list if at most this many greater numbers came before it.
 const REORDER_LIMIT: usize = 2_048;
@@ -99,7 +99,7 @@ impl Ascending {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::{
+    use crate::base::types::{
         AccountId, BankId, Fen, InstrumentCode, LedgerTime, Price, Quantity, Trade, TradeKind,
         TradeStatus,
     };

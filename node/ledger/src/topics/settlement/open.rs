@@ -1,16 +1,16 @@
 //! Holidays, and the opening of a settlement day.
 
 use super::{SettlementEvent, messages, record};
-use crate::calendar::{beijing_day_number, day_number, is_weekend};
+use crate::base::calendar::{beijing_day_number, day_number, is_weekend};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, DayState, InstrumentCode, Price};
+use crate::base::validation::span;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::day::{DayHead, state_name};
-use crate::settlement::limits::TOPUP_WINDOW_LIMIT_MS;
-use crate::settlement::price::PriceLine;
-use crate::types::{Date, DayState, InstrumentCode, Price};
-use crate::validation::span;
+use crate::topics::settlement::day::{DayHead, state_name};
+use crate::topics::settlement::limits::TOPUP_WINDOW_LIMIT_MS;
+use crate::topics::settlement::price::PriceLine;
 
 impl Ledger {
     pub(crate) fn open_day(

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use crate::collections::segmented::Segmented;
-use crate::settlement::day::{Day, Slot};
-use crate::types::{AccountId, Trade};
+use crate::base::collections::segmented::Segmented;
+use crate::base::types::{AccountId, Trade};
+use crate::topics::settlement::day::{Day, Slot};
 
 /// Number of consecutive accounts that form one block in the first pass of the counting sort.
 const BLOCK: usize = 4_096;
@@ -134,8 +134,8 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::types::{BankId, InstrumentCode, LedgerTime, Price, Quantity};
-    use crate::types::{TradeKind, TradeNumber};
+    use crate::base::types::{BankId, InstrumentCode, LedgerTime, Price, Quantity};
+    use crate::base::types::{TradeKind, TradeNumber};
 
     fn trade(buyer: u32, seller: u32) -> Trade {
         Trade {

@@ -5,9 +5,9 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use crate::collections::segmented::Segmented;
-use crate::settlement::day::Slot;
-use crate::types::AccountId;
+use crate::base::collections::segmented::Segmented;
+use crate::base::types::AccountId;
+use crate::topics::settlement::day::Slot;
 
 /// The indexes of a day's trades by account. It must be rebuilt when an amendment changes a trade's
 /// buyer or seller.

@@ -2,12 +2,12 @@
 //! price limits are computed from that price.
 
 use super::{SettlementEvent, messages, record};
-use crate::calendar::day_after;
+use crate::base::calendar::day_after;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, InstrumentCode, Price};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{Date, InstrumentCode, Price};
-use crate::validation::text;
 
 impl Ledger {
     pub(crate) fn set_previous_close(

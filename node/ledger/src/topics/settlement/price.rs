@@ -1,9 +1,9 @@
 //! One instrument's prices and volumes on one day (a price line). They determine its closing price
 //! and the next day's price limits.
 
-use crate::parameters::Percent;
-use crate::query::publication::{Volume, Volumes};
-use crate::types::{Fen, LedgerTime, Price, Quantity, Trade, TradeKind};
+use crate::base::types::{Fen, LedgerTime, Price, Quantity, Trade, TradeKind};
+use crate::topics::parameters::Percent;
+use crate::topics::query::publication::{Volume, Volumes};
 
 /// The open, high, low and volumes of one instrument on one day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

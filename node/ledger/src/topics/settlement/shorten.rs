@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::{SettlementEvent, messages, record};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, DayState, LedgerTime};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{Date, DayState, LedgerTime};
-use crate::validation::text;
 
 /// The minimum time that the parties have left after a top-up window is shortened: 30 minutes.
 pub const TOPUP_NOTICE_MS: i64 = 30 * 60 * 1_000;

@@ -1,14 +1,14 @@
 //! The end of a settlement day: statements, objections and finalization.
 
 use super::{SettlementEvent, messages, record};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Date, DayState};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::settlement::day::Day;
-use crate::settlement::limits::OBJECTIONS_LIMIT;
-use crate::types::{AccountId, Date, DayState};
-use crate::validation::text;
+use crate::topics::settlement::day::Day;
+use crate::topics::settlement::limits::OBJECTIONS_LIMIT;
 
 /// A written objection to a statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl Ledger {
             .range((account, 0)..=(account, u32::MAX))
             .next_back()
             .map_or(Some(1), |((_, number), _)| number.checked_add(1));
-        let number = next.ok_or_else(|| crate::holder::account::overflow("account_id"))?;
+        let number = next.ok_or_else(|| crate::topics::holder::account::overflow("account_id"))?;
         if until_next_opening && number > OBJECTIONS_LIMIT {
             let message = messages::too_many_objections(account.0, date, OBJECTIONS_LIMIT);
             return Err(Rejection::new(Reason::TooManyRequests, "account_id", message));

@@ -2,11 +2,11 @@
 
 use std::ops::Range;
 
-use crate::collections::number_index::NumberIndex;
-use crate::query::views::StatusFilter;
-use crate::settlement::day::Slot;
-use crate::settlement::trades::Trades;
-use crate::types::{AccountId, TradeStatus};
+use crate::base::collections::number_index::NumberIndex;
+use crate::base::types::{AccountId, TradeStatus};
+use crate::topics::query::views::StatusFilter;
+use crate::topics::settlement::day::Slot;
+use crate::topics::settlement::trades::Trades;
 
 /// Finds a day's trades by status.
 ///

@@ -2,11 +2,11 @@
 //! time for topping up held trades.
 
 use super::{SettlementEvent, messages, record};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{Date, DayState};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{Date, DayState};
 
 impl Ledger {
     pub(crate) fn suspend_day(&mut self, date: Date) -> Result<Receipt, Rejection> {

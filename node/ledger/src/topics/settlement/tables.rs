@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use super::auction::AuctionNotice;
 use super::day_records::Days;
+use crate::base::types::{AccountId, Date, InstrumentCode, Quantity};
 use crate::claims::{ClaimCheck, Claimant};
-use crate::records::tables;
-use crate::types::{AccountId, Date, InstrumentCode, Quantity};
+use crate::store::tables;
 
 tables! {
-    SettlementTables in settlement;
+    pub(super) SettlementTables in settlement;
 
     Day(date: Date) in days: Days, format 2;
     /// Trades that were accepted together, keyed by the index of the first trade.
@@ -25,9 +25,9 @@ tables! {
     TonnesOwed(account: AccountId, instrument: InstrumentCode)
         in tonnes_owed: BTreeMap<(AccountId, InstrumentCode), Quantity>;
     DeliveredPrice(instrument: InstrumentCode)
-        in delivered_prices: BTreeMap<InstrumentCode, crate::types::Price>;
+        in delivered_prices: BTreeMap<InstrumentCode, crate::base::types::Price>;
     /// The last day that the exchange left to the ledger, and the time at which it did so.
-    AutomaticDay() in automatic_day: Option<(Date, crate::types::LedgerTime)>;
+    AutomaticDay() in automatic_day: Option<(Date, crate::base::types::LedgerTime)>;
 }
 
 impl Claimant for SettlementTables {

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 
 use super::messages;
-use crate::amount::format_price;
-use crate::calendar::{beijing_day_number, beijing_ms_of_day, day_number};
-use crate::holder::account::overflow;
+use crate::base::amount::format_price;
+use crate::base::calendar::{beijing_day_number, beijing_ms_of_day, day_number};
+use crate::base::message::Message;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{InstrumentCode, Price, Quantity, Trade, TradeKind};
 use crate::ledger::Ledger;
-use crate::message::Message;
-use crate::outflow::{Outflow, Purpose};
-use crate::parameters::TradingTerms;
-use crate::rejection::{Reason, Rejection};
-use crate::settlement::day::Day;
-use crate::types::{InstrumentCode, Price, Quantity, Trade, TradeKind};
+use crate::topics::holder::account::overflow;
+use crate::topics::outflow::{Outflow, Purpose};
+use crate::topics::parameters::TradingTerms;
+use crate::topics::settlement::day::Day;
 
 /// The location of a trade in its request. Rejections use it to name the field at fault.
 #[derive(Clone, Copy, Debug)]

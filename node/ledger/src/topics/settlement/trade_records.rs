@@ -5,17 +5,15 @@ use std::ops::Range;
 use super::day::{Batch, ChunkMark, Day, Slot};
 use super::record;
 use super::trades::{Away, DayTrades, Trades};
-use crate::collections::digest::{HashSum, record_hash};
-use crate::encoding::codec::{CorruptRecord, Problem, Reader, Writer, known};
-use crate::encoding::stored::stored_struct;
-use crate::encoding::trades::{read_trade, status_from_number, status_number};
-use crate::eviction::RecordStore;
-use crate::formats::{TRADE_BYTES, TradesHasher, trade_bytes};
+use crate::base::collections::digest::{HashSum, record_hash};
+use crate::base::encoding::codec::{CorruptRecord, Problem, Reader, Writer, known};
+use crate::base::encoding::stored::stored_struct;
+use crate::base::encoding::trades::{read_trade, status_from_number, status_number};
+use crate::base::formats::{TRADE_BYTES, TradesHasher, trade_bytes};
+use crate::base::types::{Date, Trade, TradeStatus};
 use crate::ledger::Ledger;
-use crate::records::{
-    FORMAT, Marked, Record, RecordKey, STATUSES_PER_RECORD, TYPICAL_RECORD_BYTES, corrupt,
-};
-use crate::types::{Date, Trade, TradeStatus};
+use crate::records::{RecordKey, STATUSES_PER_RECORD};
+use crate::store::{FORMAT, Marked, Record, RecordStore, TYPICAL_RECORD_BYTES, corrupt};
 
 /// Format tag of a batch of trades. The older format 1 also stored a hash of the chunk.
 const BATCH_FORMAT: u8 = 2;

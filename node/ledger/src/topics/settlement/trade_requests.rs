@@ -4,12 +4,12 @@
 //! Each trade is applied like any other command. Time is saved by reusing allocations and by
 //! prefetching the balances of several trades together.
 
+use crate::base::types::{Date, LedgerTime, Trade};
 use crate::command::Command;
 use crate::entry::{Entry, Request};
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::receipt::Answer;
 use crate::requests::index::RequestKey;
-use crate::types::{Date, LedgerTime, Trade};
 
 /// Number of trades that are prefetched together. Each trade has two accounts.
 const PREFETCH_TRADES: usize = READ_AHEAD / 2;

@@ -4,17 +4,17 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, OnceLock};
 
-use crate::collections::segmented::Segmented;
-use crate::compliance::NetSales;
-use crate::eviction::RecordStore;
-use crate::formats::TradesHasher;
-use crate::query::views::TradeRecord;
-use crate::settlement::day::{Batch, ChunkMark, Day, Slot};
-use crate::settlement::numbers::NumberIndex;
-use crate::settlement::places::TradesByAccount;
-use crate::settlement::places_so_far::LazyTradesByAccount;
-use crate::settlement::statuses::TradesByStatus;
-use crate::types::{AccountId, Date, DayState, TradeStatus};
+use crate::base::collections::segmented::Segmented;
+use crate::base::formats::TradesHasher;
+use crate::base::types::{AccountId, Date, DayState, TradeStatus};
+use crate::store::RecordStore;
+use crate::topics::compliance::NetSales;
+use crate::topics::query::views::TradeRecord;
+use crate::topics::settlement::day::{Batch, ChunkMark, Day, Slot};
+use crate::topics::settlement::numbers::NumberIndex;
+use crate::topics::settlement::places::TradesByAccount;
+use crate::topics::settlement::places_so_far::LazyTradesByAccount;
+use crate::topics::settlement::statuses::TradesByStatus;
 
 /// A day's trades and their indexes.
 #[derive(Clone, Debug)]

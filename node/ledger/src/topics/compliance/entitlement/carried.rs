@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::{EntitlementPart, difference, sum};
-use crate::compliance::{ComplianceEvent, messages, negative};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, InstrumentCode, Quantity};
+use crate::base::validation::text;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
-use crate::validation::text;
+use crate::topics::compliance::{ComplianceEvent, messages, negative};
 
 /// Maximum number of lines in one command.
 const LINES_LIMIT: usize = 4_096;

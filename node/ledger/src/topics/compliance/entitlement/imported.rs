@@ -4,11 +4,11 @@
 //! starts with the figure in its block, and ignores the block once it has its own record.
 
 use super::{Entitlement, difference};
-use crate::compliance::record;
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
 use crate::ledger::Ledger;
 use crate::replay::OldRule;
-use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::topics::compliance::record;
 
 const ACCOUNTS_PER_BLOCK: u32 = 256;
 

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use super::{EntitlementPart, difference, sum};
-use crate::compliance::{ComplianceEvent, TransferCause, messages};
-use crate::controls::AllowanceBooking;
-use crate::holder::Reorganisation;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, InstrumentCode, Quantity};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::topics::compliance::{ComplianceEvent, TransferCause, messages};
+use crate::topics::controls::AllowanceBooking;
+use crate::topics::holder::Reorganisation;
 
 impl Ledger {
     /// Passes the entitlements that follow a completed transfer of the `moved` allowances.
@@ -87,7 +87,7 @@ impl Ledger {
     /// for which they have no emissions. Each firm comes with that advance.
     ///
     /// This happens if a firm had emissions at its merger, and they were later corrected to 0 t.
-    pub(in crate::compliance) fn stranded_advances(
+    pub(in crate::topics::compliance) fn stranded_advances(
         &self,
         account: AccountId,
         instrument: InstrumentCode,
@@ -100,7 +100,10 @@ impl Ledger {
     }
 
     /// Returns the account into which a firm was last merged.
-    pub(in crate::compliance) fn merged_into(&self, account: AccountId) -> Option<AccountId> {
+    pub(in crate::topics::compliance) fn merged_into(
+        &self,
+        account: AccountId,
+    ) -> Option<AccountId> {
         self.mergers().filter(|it| it.from == account).last().map(|it| it.to)
     }
 

@@ -7,11 +7,11 @@ mod imported;
 mod inheritance;
 
 use super::{Allocation, AllocationKind, ComplianceYear, ProvinceCode, QUANTITY, messages, record};
-use crate::encoding::stored::stored_struct;
+use crate::base::encoding::stored::stored_struct;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 pub use carried::CarriedSteps;
 pub(crate) use imported::ImportedHolding;
 

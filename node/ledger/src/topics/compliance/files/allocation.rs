@@ -2,14 +2,14 @@
 //! the difference from what the firm was given before.
 
 use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
-use crate::compliance::{
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Quantity};
+use crate::ledger::Ledger;
+use crate::topics::compliance::{
     AllocationKind, ComplianceEvent, ComplianceYear, QUANTITY, messages, minus, plus,
 };
-use crate::emissions::{AllocationPlan, sector_emissions};
-use crate::ledger::Ledger;
-use crate::outflow::{Outflow, Purpose};
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, Quantity};
+use crate::topics::emissions::{AllocationPlan, sector_emissions};
+use crate::topics::outflow::{Outflow, Purpose};
 
 impl Ledger {
     pub(super) fn check_pre_allocation_row(

@@ -5,11 +5,11 @@
 //! will do.
 
 use super::{ComplianceFile, ComplianceStep, FileHeader, FileState, FirmRow, RowResult};
-use crate::compliance::{ComplianceEvent, Deduction, messages, record};
-use crate::emissions::AllocationPlan;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, LedgerTime, Quantity};
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, LedgerTime, Quantity};
+use crate::topics::compliance::{ComplianceEvent, Deduction, messages, record};
+use crate::topics::emissions::AllocationPlan;
 
 impl RowResult {
     pub(super) fn of(account: AccountId, changes: bool) -> Self {

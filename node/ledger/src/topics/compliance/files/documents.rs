@@ -2,11 +2,11 @@
 //! seen, and is refused if the books have changed since.
 
 use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
-use crate::compliance::{ComplianceEvent, QUANTITY, SurrenderState, messages, record};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, Quantity};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, Quantity};
+use crate::topics::compliance::{ComplianceEvent, QUANTITY, SurrenderState, messages, record};
 
 impl Ledger {
     /// A notice or a certificate is issued once for each entry of verified emissions.
@@ -68,7 +68,7 @@ impl Ledger {
         account: AccountId,
     ) -> Result<RowResult, Rejection> {
         let found = self.compliance.books.surrenders.get(row.surrender);
-        let is_meant = |it: &crate::compliance::Surrender| {
+        let is_meant = |it: &crate::topics::compliance::Surrender| {
             (it.province, it.account, it.year) == (header.province, account, header.year)
         };
         let Some(surrender) = found.filter(is_meant) else {

@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 
 use super::{FileHeader, FirmRow, RowResult};
-use crate::compliance::{Sector, messages};
-use crate::emissions::{INSTALLATIONS_LIMIT, Installation};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::{AccountId, AccountKind};
+use crate::base::validation::text::comparable;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, AccountKind};
-use crate::validation::text::comparable;
+use crate::topics::compliance::{Sector, messages};
+use crate::topics::emissions::{INSTALLATIONS_LIMIT, Installation};
 
 impl Ledger {
     pub(super) fn check_emitter(

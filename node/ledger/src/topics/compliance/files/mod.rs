@@ -26,9 +26,9 @@ pub use types::{
 
 pub(crate) use types::FilePart;
 
+use crate::base::rejection::Rejection;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::rejection::Rejection;
 
 impl Ledger {
     pub(crate) fn execute_file_command(

@@ -1,8 +1,8 @@
 //! Recognises the slips that a review points out. The thresholds are our own, and refuse nothing.
 
-use crate::compliance::Sector;
-use crate::emissions::{Figure, Installation, InstallationClass};
-use crate::validation::text::comparable;
+use crate::base::validation::text::comparable;
+use crate::topics::compliance::Sector;
+use crate::topics::emissions::{Figure, Installation, InstallationClass};
 
 /// Words that do not distinguish one installation of a firm from another.
 const FILLERS: [&str; 12] =

@@ -6,13 +6,13 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::{ComplianceFile, ComplianceStep, FileState, FirmRow, RowResult};
-use crate::compliance::{ComplianceYear, QUANTITY, messages, record};
-use crate::emissions::{AllocationPlan, Installation};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::AccountId;
+use crate::base::validation::text::comparable;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
-use crate::types::AccountId;
-use crate::validation::text::comparable;
+use crate::topics::compliance::{ComplianceYear, QUANTITY, messages, record};
+use crate::topics::emissions::{AllocationPlan, Installation};
 
 /// The reason code of a superseded row. No other refusal of a row has this code.
 const SUPERSEDED: Reason = Reason::FileState;
@@ -174,7 +174,7 @@ impl Ledger {
         self.compliance.last_corrections.get(&(account, year.into())).copied().unwrap_or_default()
     }
 
-    pub(in crate::compliance) fn note_corrected_figures(
+    pub(in crate::topics::compliance) fn note_corrected_figures(
         &mut self,
         account: AccountId,
         year: ComplianceYear,

@@ -1,10 +1,10 @@
 //! Queries of compliance files.
 
 use super::{ComplianceFile, FirmRow, RowResult};
-use crate::compliance::{ProvinceCode, QUANTITY, messages};
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::Quantity;
 use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::Quantity;
+use crate::topics::compliance::{ProvinceCode, QUANTITY, messages};
 
 /// A row with its result.
 #[derive(Clone, Debug, PartialEq, Eq)]

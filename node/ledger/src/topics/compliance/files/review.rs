@@ -10,13 +10,15 @@ use super::precedence::FiledRow;
 use super::{
     CheckedRow, ComplianceFile, ComplianceStep, FileHeader, FilePartView, FirmRow, RowResult,
 };
-use crate::compliance::messages;
-use crate::emissions::{Activity, AllocationPlan, Figure, Installation, InstallationActivity};
+use crate::base::message::Message;
+use crate::base::types::{AccountId, Quantity};
+use crate::base::validation::text::comparable;
 use crate::ledger::Ledger;
-use crate::message::Message;
 use crate::replay::OldRule;
-use crate::types::{AccountId, Quantity};
-use crate::validation::text::comparable;
+use crate::topics::compliance::messages;
+use crate::topics::emissions::{
+    Activity, AllocationPlan, Figure, Installation, InstallationActivity,
+};
 
 /// A change of capacity by this factor is more likely a wrong unit than a retrofit.
 const CAPACITY_JUMP: u32 = 2;

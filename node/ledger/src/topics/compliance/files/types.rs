@@ -1,12 +1,12 @@
 //! The types of compliance files.
 
-use crate::compliance::{ComplianceYear, ProvinceCode};
-use crate::correction::Correction;
-use crate::emissions::{Activity, EmissionsFlag, Installation};
-use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::correction::Correction;
+use crate::base::encoding::stored::{stored_numbers, stored_struct};
+use crate::base::message::Message;
+use crate::base::types::{AccountId, LedgerTime, Quantity};
 use crate::facts::Facts;
-use crate::message::Message;
-use crate::types::{AccountId, LedgerTime, Quantity};
+use crate::topics::compliance::{ComplianceYear, ProvinceCode};
+use crate::topics::emissions::{Activity, EmissionsFlag, Installation};
 
 /// Maximum number of lines in a file. A row counts once for each of its installations, and at least
 /// once.

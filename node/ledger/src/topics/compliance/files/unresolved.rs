@@ -2,11 +2,11 @@
 
 use super::precedence::FiledRow;
 use super::{ComplianceStep, FileHeader, FirmRow};
-use crate::compliance::{ComplianceYear, messages};
-use crate::emissions::AllocationPlan;
+use crate::base::message::Message;
+use crate::base::types::{AccountId, Quantity};
 use crate::ledger::Ledger;
-use crate::message::Message;
-use crate::types::{AccountId, Quantity};
+use crate::topics::compliance::{ComplianceYear, messages};
+use crate::topics::emissions::AllocationPlan;
 
 impl Ledger {
     /// Returns what is left to do about an applied row, unless a newer file has dealt with the firm.

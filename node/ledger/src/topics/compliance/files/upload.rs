@@ -6,19 +6,19 @@ use super::{
     ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileHeader, FilePart, FileState, FirmRow,
     OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT,
 };
-use crate::collections::sha256::Sha256;
-use crate::compliance::{ComplianceEvent, ProvinceCode, QUANTITY, messages, record};
-use crate::emissions::INSTALLATIONS_LIMIT;
-use crate::encoding::codec::Writer;
-use crate::encoding::stored::Stored as _;
+use crate::base::collections::sha256::Sha256;
+use crate::base::encoding::codec::Writer;
+use crate::base::encoding::stored::Stored as _;
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::Quantity;
+use crate::base::uscc;
+use crate::base::validation::text;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::rejection::{Reason, Rejection};
-use crate::types::Quantity;
-use crate::uscc;
-use crate::validation::text;
+use crate::topics::compliance::{ComplianceEvent, ProvinceCode, QUANTITY, messages, record};
+use crate::topics::emissions::INSTALLATIONS_LIMIT;
 
 const FILE: &str = "file_id";
 /// A row's quantity must be below this, which is more than the whole country emits in a year.

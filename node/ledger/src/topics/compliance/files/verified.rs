@@ -2,13 +2,13 @@
 //! installations.
 
 use super::{FileHeader, FirmRow, RowResult};
-use crate::compliance::{Emissions, messages};
-use crate::emissions::{
+use crate::base::rejection::{Reason, Rejection};
+use crate::base::types::AccountId;
+use crate::ledger::Ledger;
+use crate::topics::compliance::{Emissions, messages};
+use crate::topics::emissions::{
     EmissionsFlag, Figure, InstallationActivity, has_unusual_intensity, total_emissions,
 };
-use crate::ledger::Ledger;
-use crate::rejection::{Reason, Rejection};
-use crate::types::AccountId;
 
 /// The hours of a leap year.
 const YEAR_HOURS: Figure = Figure::new(8_784, 0);
