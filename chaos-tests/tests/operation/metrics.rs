@@ -146,10 +146,15 @@ async fn every_metric_and_label_that_an_alert_names_is_told_by_every_node() -> a
 
 #[tokio::test]
 async fn the_reference_lists_every_metric() -> anyhow::Result<()> {
-    let plan = scratch::plan("operation-metric-names", Layout::SingleCity, |_| {})?;
+    let plan = scratch::plan("operation-metric-names", Layout::DualCity, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan.with_metrics()?, RTT).await?;
     let request = "GET /metrics HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\r\n";
-    let response = cluster.monitoring_request(cluster.leader().await?.node_id, request).await?;
+    // A metric appears with its first sample, and the links have theirs last.
+    let response = eventually("a probe of the link", DEADLINE, || async {
+        let response = cluster.monitoring_request(cluster.leader().await?.node_id, request).await?;
+        Ok(response.contains("link_round_trip_seconds").then_some(response))
+    })
+    .await?;
     let described = |prefix: &'static str| {
         response.lines().filter_map(move |line| line.strip_prefix(prefix)?.split_once(' '))
     };

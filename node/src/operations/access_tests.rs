@@ -124,7 +124,7 @@ fn separation_of_duties() {
         assert!(!allowed(rpc, Role::Exchange), "{rpc}");
     }
     // Operators see no holdings; auditors change nothing.
-    let writes = |role| -> Vec<&str> {
+    let writes = |role| -> BTreeSet<&str> {
         RULES
             .iter()
             .filter(|r| r.port == Port::Client && r.allowed.iter().any(|(a, _)| *a == role))
@@ -137,12 +137,12 @@ fn separation_of_duties() {
             })
             .collect()
     };
-    assert_eq!(writes(Role::Auditor), Vec::<&str>::new());
+    assert_eq!(writes(Role::Auditor), BTreeSet::new());
     // A bank says what it did and what it has. It books its receipts only under strict controls.
     // As a pledgee it acts on what is pledged to it, which the ledger checks.
     assert_eq!(
         writes(Role::Bank),
-        [
+        BTreeSet::from([
             "Deposit",
             "ConfirmWithdrawal",
             "RejectWithdrawal",
@@ -178,16 +178,16 @@ fn separation_of_duties() {
             "SearchEncumbrances",
             "IssueVerificationCode",
             "SuspendPerson",
-        ]
+        ])
     );
     for rpc in ["/ConfirmWithdrawal", "/RejectWithdrawal", "/RedeemVoucher"] {
         assert!(!allowed(rpc, Role::Registry), "{rpc}");
     }
-    assert_eq!(writes(Role::Node), Vec::<&str>::new());
+    assert_eq!(writes(Role::Node), BTreeSet::new());
     // Operators decide about the cluster; the gate of proposals keeps them from all else.
     assert_eq!(
         writes(Role::Operator),
-        [
+        BTreeSet::from([
             "Propose",
             "Approve",
             "Decline",
@@ -213,7 +213,7 @@ fn separation_of_duties() {
             "EndBackup",
             "FollowLog",
             "RecordRestoreTest",
-        ]
+        ])
     );
     assert!(!allowed("/GetAccount", Role::Operator) && !allowed("/ListEvents", Role::Operator));
     // Whoever copies the disks has all that is on them; nobody else may.
@@ -221,7 +221,7 @@ fn separation_of_duties() {
     assert!(copying.flat_map(|r| r.allowed).all(|(role, _)| *role == Role::Operator));
     assert_eq!(
         writes(Role::Platform),
-        ["OpenInclusiveAccounts", "CreditInclusive", "IssueVoucher"]
+        BTreeSet::from(["OpenInclusiveAccounts", "CreditInclusive", "IssueVoucher"])
     );
     // A platform sees nothing of the market, and nobody credits in its stead.
     assert!(!allowed("/GetAccount", Role::Platform) && !allowed("/ListEvents", Role::Platform));
@@ -230,7 +230,7 @@ fn separation_of_duties() {
     }
     assert_eq!(
         writes(Role::Firm),
-        [
+        BTreeSet::from([
             "MoveHolding",
             "RequestWithdrawal",
             "RepayReserve",
@@ -285,12 +285,12 @@ fn separation_of_duties() {
             "IssueVerificationCode",
             "SuspendPerson",
             "PreviewDeclarations",
-        ]
+        ])
     );
     // What a firm asks its province decides, and nobody for it.
     assert_eq!(
         writes(Role::Province),
-        [
+        BTreeSet::from([
             "Propose",
             "Withdraw",
             "RecordEmissions",
@@ -300,7 +300,7 @@ fn separation_of_duties() {
             "UploadFilePart",
             "DiscardFile",
             "SuspendPerson"
-        ]
+        ])
     );
     assert!(!allowed("/Approve", Role::Province) && !allowed("/GiveHelp", Role::Registry));
     for rpc in ["/ApproveSurrender", "/DeclineSurrender"] {

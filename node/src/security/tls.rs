@@ -12,7 +12,7 @@ use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{CertificateError, RootCertStore};
 
 use crate::config::{Config, TlsConfig};
-use crate::security::identity::{AccessError, Principal, Role};
+use crate::security::{AccessError, Principal, Role};
 
 /// Why certificates or keys cannot be used.
 #[error_texts]

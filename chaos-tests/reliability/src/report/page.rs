@@ -1,11 +1,12 @@
 //! The report as a page that needs nothing else.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
+
+use maud::{DOCTYPE, Html, html};
 
 use super::{Evidence, Findings};
 
-const STYLE: &str = "
+const STYLE: Html = Html::from_already_escaped_const("
 body { font: 15px/1.45 Helvetica, Arial, sans-serif; max-width: 76em; margin: 2em auto; padding: 0 1em;
   background: #fbfbf9; color: #223344; }
 table { border-collapse: collapse; margin: 1em 0; }
@@ -14,103 +15,97 @@ td.number { text-align: right; font-variant-numeric: tabular-nums; }
 .bad { color: #b00020; font-weight: bold; } p.bad { white-space: pre-wrap; max-width: 60em; } .columns { display: flex; gap: 4em; flex-wrap: wrap; }
 @media (prefers-color-scheme: dark) { body { background: #14181c; color: #e4e9ee; }
   th, td { border-color: #2b333a; } .bad { color: #ff8a80; } }
-";
+");
 
-/// Writing to a String cannot fail.
 pub(super) fn of(evidence: &Evidence, timeline: &str) -> String {
-    let mut out = format!(
-        "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
-         <title>Reliability</title><style>{STYLE}</style></head><body>\n<h1>Reliability</h1>\n"
-    );
-    findings(&mut out, evidence);
-    out.push_str("<div class=\"columns\">\n");
-    if let Some(part) = &evidence.processes {
-        let _ = writeln!(
-            out,
-            "<section><h2>Real processes</h2><p>{}</p><p>{:.1} minutes, {} questions answered</p>",
-            escaped(&part.run),
-            part.minutes,
-            part.operations
-        );
-        failure(&mut out, part.failed.as_ref());
-        faults(&mut out, &part.faults);
-        for kind in &part.skipped {
-            let _ = writeln!(out, "<p>skipped: {}</p>", escaped(kind));
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head { meta charset="utf-8"; title { "Reliability" } style { (STYLE) } }
+            body {
+                h1 { "Reliability" }
+                (findings(evidence))
+                div.columns { (runs(evidence)) }
+                @if !evidence.planted.is_empty() { (planted(evidence)) }
+                (Html::from_already_escaped(timeline.to_owned()))
+            }
         }
-        out.push_str("</section>\n");
-    }
-    if let Some(part) = &evidence.simulation {
-        let _ = writeln!(
-            out,
-            "<section><h2>Simulation</h2><p>{}</p>\
-             <p>{} seeds, {} s simulated, {} operations compared</p>",
-            escaped(&part.run),
-            part.seeds,
-            part.simulated_s,
-            part.operations
-        );
-        failure(&mut out, part.failed.as_ref());
-        faults(&mut out, &part.faults);
-        out.push_str("</section>\n");
-    }
-    out.push_str("</div>\n");
-    if !evidence.planted.is_empty() {
-        out.push_str("<h2>Faults planted in the registry</h2>\n<table>");
-        out.push_str("<tr><th>fault</th><th>caught</th><th>seed</th><th>seconds</th><th>shown by</th></tr>\n");
-        for planted in &evidence.planted {
-            let caught = if planted.caught { "yes" } else { "<span class=\"bad\">no</span>" };
-            let _ = writeln!(
-                out,
-                "<tr><td>{}</td><td>{caught}</td><td class=\"number\">{}</td>\
-                 <td class=\"number\">{:.1}</td><td>{}</td></tr>",
-                escaped(&planted.name),
-                planted.seed,
-                planted.seconds,
-                escaped(&planted.shown_by)
-            );
-        }
-        out.push_str("</table>\n");
-    }
-    out.push_str(timeline);
-    out.push_str("</body></html>\n");
-    out
+    };
+    page.into_string()
 }
 
-fn findings(out: &mut String, evidence: &Evidence) {
+fn runs(evidence: &Evidence) -> Html {
+    html! {
+        @if let Some(part) = &evidence.processes {
+            section {
+                h2 { "Real processes" }
+                p { (part.run) }
+                p { (format!("{:.1} minutes, {} questions answered", part.minutes, part.operations)) }
+                (outcome(part.failed.as_ref(), &part.faults))
+                @for kind in &part.skipped { p { "skipped: " (kind) } }
+            }
+        }
+        @if let Some(part) = &evidence.simulation {
+            section {
+                h2 { "Simulation" }
+                p { (part.run) }
+                p {
+                    (part.seeds) " seeds, " (part.simulated_s) " s simulated, "
+                    (part.operations) " operations compared"
+                }
+                (outcome(part.failed.as_ref(), &part.faults))
+            }
+        }
+    }
+}
+
+fn planted(evidence: &Evidence) -> Html {
+    html! {
+        h2 { "Faults planted in the registry" }
+        table {
+            tr { @for title in ["fault", "caught", "seed", "seconds", "shown by"] { th { (title) } } }
+            @for planted in &evidence.planted {
+                tr {
+                    td { (planted.name) }
+                    td { @if planted.caught { "yes" } @else { span.bad { "no" } } }
+                    td.number { (planted.seed) }
+                    td.number { (format!("{:.1}", planted.seconds)) }
+                    td { (planted.shown_by) }
+                }
+            }
+        }
+    }
+}
+
+fn findings(evidence: &Evidence) -> Html {
     let Findings { lost, duplicated, wrong_reads, divergent } = evidence.wrong;
-    out.push_str("<table>");
-    for (what, count) in [
+    let rows = [
         ("acknowledged and lost", lost),
         ("done twice", duplicated),
         ("wrong reads", wrong_reads),
         ("divergent states", divergent),
-    ] {
-        let class = if count == 0 { "number" } else { "number bad" };
-        let count = match count {
-            0 if evidence.is_unfinished() => "?".to_owned(),
-            count => count.to_string(),
-        };
-        let _ = writeln!(out, "<tr><td>{what}</td><td class=\"{class}\">{count}</td></tr>");
-    }
-    out.push_str("</table>\n");
-}
-
-fn failure(out: &mut String, why: Option<&String>) {
-    if let Some(why) = why {
-        let _ = writeln!(out, "<p class=\"bad\">failed: {}</p>", escaped(why));
+    ];
+    html! {
+        table {
+            @for (what, count) in rows {
+                tr {
+                    td { (what) }
+                    td.number.bad[count > 0] {
+                        @if count == 0 && evidence.is_unfinished() { "?" } @else { (count) }
+                    }
+                }
+            }
+        }
     }
 }
 
-fn faults(out: &mut String, faults: &BTreeMap<String, u64>) {
-    let sum: u64 = faults.values().sum();
-    let _ = writeln!(out, "<table><tr><th>fault</th><th>times</th></tr>");
-    for (kind, count) in faults {
-        let kind = escaped(kind);
-        let _ = writeln!(out, "<tr><td>{kind}</td><td class=\"number\">{count}</td></tr>");
+fn outcome(failure: Option<&String>, faults: &BTreeMap<String, u64>) -> Html {
+    html! {
+        @if let Some(why) = failure { p.bad { "failed: " (why) } }
+        table {
+            tr { th { "fault" } th { "times" } }
+            @for (kind, count) in faults { tr { td { (kind) } td.number { (count) } } }
+            tr { th { "all" } td.number { (faults.values().sum::<u64>()) } }
+        }
     }
-    let _ = writeln!(out, "<tr><th>all</th><td class=\"number\">{sum}</td></tr></table>");
-}
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;")
 }

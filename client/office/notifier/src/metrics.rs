@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::Result;
+use prometheus::{Registry, TextEncoder, register_int_gauge_with_registry};
 use registry_support::output_file::{self, Audience};
 
 use crate::outbox::Outbox;
@@ -31,14 +32,17 @@ impl Health {
     }
 
     pub fn write(self, path: &Path) -> Result<()> {
-        let gauges = [
+        let registry = Registry::new();
+        for (name, value) in [
             ("registry_notices_waiting", i64::try_from(self.waiting)?),
             ("registry_oldest_notice_timestamp_seconds", self.oldest_at_ms / 1_000),
             ("registry_notifier_read_timestamp_seconds", self.read_at_ms / 1_000),
             ("registry_notifier_unreadable_inboxes", i64::try_from(self.unreadable)?),
-        ];
-        let lines =
-            gauges.map(|(name, value)| format!(r"# TYPE {name} gauge{0}{name} {value}{0}", '\n'));
-        output_file::replace(path, lines.concat().as_bytes(), Audience::Public)
+        ] {
+            let help = r"See docs/operation/notifications.md.";
+            register_int_gauge_with_registry!(name, help, registry)?.set(value);
+        }
+        let text = TextEncoder.encode_to_string(&registry.gather())?;
+        output_file::replace(path, text.as_bytes(), Audience::Public)
     }
 }

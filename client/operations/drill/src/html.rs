@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use maud::{DOCTYPE, Html, html};
 use registry_wording::text;
 
 use crate::alerts::AlertReport;
@@ -10,7 +11,8 @@ use crate::report::{DrillReport, Measure};
 use crate::session::Session;
 use crate::svg::timeline;
 
-const STYLE: &str = r"
+const STYLE: Html = Html::from_already_escaped_const(
+    r"
 body { font: 15px/1.45 system-ui, sans-serif; margin: 2rem auto; max-width: 84rem; padding: 0 1rem;
   color: #1b2430; }
 h1 { font-size: 1.5rem; } h2 { font-size: 1.1rem; margin-top: 2rem; }
@@ -28,7 +30,8 @@ svg { width: 100%; height: auto; font-size: 11px; }
 .step { stroke: #1b2430; stroke-width: .5; stroke-dasharray: 2 3; }
 .number, .axis { text-anchor: middle; } .axis { fill: #5b6673; }
 .key span { display: inline-block; width: .8em; height: .8em; margin: 0 .3em 0 1em; }
-";
+",
+);
 
 /// The legend: each phase and node state with the colour of its bars, as in [`STYLE`].
 const KEY: [(&str, &str); 12] = [
@@ -63,37 +66,33 @@ impl Default for Language {
 
 /// Returns the report as a complete HTML document.
 pub fn page(report: &DrillReport, language: Language) -> String {
-    let mut page = Page { body: String::new(), language };
+    let mut page = Page { body: Vec::new(), language };
     let (name, layout) = (&report.name, &report.conditions.layout);
     let (class, title) = match report.passed {
         true => ("passed", text!("The drill {name} has passed in the layout {layout}")),
         false => ("not", text!("The drill {name} has failed in the layout {layout}")),
     };
-    let title = page.html(&title);
-    page.body += &format!(r#"<h1 class="{class}">{title}</h1>"#);
-    page.list(r#"ul class="not""#, &report.failures);
+    let title = page.say(&title);
+    page.add(html! {
+        h1 class=(class) { (title) }
+        @if !report.failures.is_empty() { ul.not { (page.items(&report.failures)) } }
+    });
     page.plan(&report.conditions.plan);
-    page.paragraph("h2", "Results and targets");
+    page.heading("Results and targets");
     page.measures(&report.measures);
     page.facts(report);
     for (number, session) in (1..).zip(&report.sessions) {
         page.session(number, session);
     }
     page.sign_off(report);
-    let Page { body, language: Language { code, .. } } = page;
-    format!(
-        r#"<!doctype html><html lang="{code}"><head><meta charset="utf-8"><title>{title}</title><style>{STYLE}</style></head><body>{body}</body></html>"#
-    ) + "\n"
-}
-
-pub fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
-}
-
-/// Returns an element. `tag` may have attributes after its name.
-pub fn element(tag: &str, inside: &str) -> String {
-    let name = tag.split(' ').next().unwrap_or(tag);
-    format!(r"<{tag}>{inside}</{name}>")
+    let document = html! {
+        (DOCTYPE)
+        html lang=(language.code) {
+            head { meta charset="utf-8"; title { (title) } style { (STYLE) } }
+            body { @for part in &page.body { (part) } }
+        }
+    };
+    document.into_string() + "\n"
 }
 
 fn milliseconds(ms: u64) -> String {
@@ -106,51 +105,58 @@ fn seconds(ms: u64) -> String {
 
 /// A page that is being written. Its methods take English texts.
 struct Page {
-    body: String,
+    body: Vec<Html>,
     language: Language,
 }
 
 impl Page {
-    fn html(&self, english: &str) -> String {
-        escaped(&(self.language.translate)(english))
+    fn say(&self, english: &str) -> String {
+        (self.language.translate)(english)
     }
 
-    fn elements(&self, tag: &str, texts: &[impl AsRef<str>]) -> String {
-        texts.iter().map(|text| element(tag, &self.html(text.as_ref()))).collect()
+    fn add(&mut self, part: Html) {
+        self.body.push(part);
     }
 
-    fn paragraph(&mut self, tag: &str, text: &str) {
-        self.body += &self.elements(tag, &[text]);
+    fn heading(&mut self, text: &str) {
+        self.add(html! { h2 { (self.say(text)) } });
     }
 
-    fn list(&mut self, tag: &str, items: &[impl AsRef<str>]) {
-        if !items.is_empty() {
-            self.body += &element(tag, &self.elements("li", items));
-        }
+    fn paragraph(&mut self, text: &str) {
+        self.add(html! { p { (self.say(text)) } });
+    }
+
+    fn items(&self, items: &[impl AsRef<str>]) -> Html {
+        html! { @for item in items { li { (self.say(item.as_ref())) } } }
     }
 
     /// Adds a table, unless it has no rows.
     fn table<const N: usize>(
         &mut self,
-        tag: &str,
+        class: Option<&str>,
         head: &[&str],
         rows: impl Iterator<Item = [String; N]>,
     ) {
-        let rows: String = rows.map(|row| element("tr", &self.elements("td", &row))).collect();
-        if !rows.is_empty() {
-            self.body += &element(tag, &(element("tr", &self.elements("th", head)) + &rows));
+        let mut rows = rows.peekable();
+        if rows.peek().is_some() {
+            self.add(html! {
+                table class=[class] {
+                    tr { @for title in head { th { (self.say(title)) } } }
+                    @for row in rows { tr { @for cell in row { td { (self.say(&cell)) } } } }
+                }
+            });
         }
     }
 
     fn plan(&mut self, plan: &Plan) {
-        self.paragraph("h2", "Plan of the drill");
-        self.paragraph("p", plan.purpose);
+        self.heading("Plan of the drill");
+        self.paragraph(plan.purpose);
         if !plan.document.is_empty() {
-            self.paragraph("p", &text!("Decision to hold the drill: {}", plan.document));
+            self.paragraph(&text!("Decision to hold the drill: {}", plan.document));
         }
-        self.list("ol", plan.steps);
-        self.paragraph("h2", "Participants in the drill");
-        self.list("ul", &plan.participants);
+        self.add(html! { ol { (self.items(plan.steps)) } });
+        self.heading("Participants in the drill");
+        self.add(html! { ul { (self.items(&plan.participants)) } });
     }
 
     /// Adds the forms that the responsible people complete on the printed page.
@@ -158,13 +164,13 @@ impl Page {
         let row = |first: &str| [first, "", "", ""].map(str::to_owned);
         let findings = report.failures.iter().map(String::as_str).chain([""]);
         let head = ["Finding of the drill", "Corrective action", "Responsible person", "Due date"];
-        self.paragraph("h2", "Corrective actions");
-        self.table(r#"table class="form""#, &head, findings.map(row));
+        self.heading("Corrective actions");
+        self.table(Some("form"), &head, findings.map(row));
         let roles =
             ["First operator", "Second operator", "Head of operations", "Independent auditor"];
         let head = ["Role in the drill", "Printed name", "Handwritten signature", "Date signed"];
-        self.paragraph("h2", "Sign-off of the drill");
-        self.table(r#"table class="form""#, &head, roles.into_iter().map(row));
+        self.heading("Sign-off of the drill");
+        self.table(Some("form"), &head, roles.into_iter().map(row));
     }
 
     fn measures(&mut self, measures: &[Measure]) {
@@ -191,7 +197,7 @@ impl Page {
                 limit(of.limit_ms_p99),
             ]
         });
-        self.table("table", &head, rows);
+        self.table(None, &head, rows);
     }
 
     fn facts(&mut self, report: &DrillReport) {
@@ -228,16 +234,17 @@ impl Page {
             ("Test machine", conditions.machine()),
             ("Signature of a node", signature(report)),
         ];
-        self.table("table", &[], rows.into_iter().map(|(name, value)| [name.to_owned(), value]));
+        self.table(None, &[], rows.into_iter().map(|(name, value)| [name.to_owned(), value]));
     }
 
     fn session(&mut self, number: u32, session: &Session) {
-        self.paragraph("h2", &text!("Timeline of cluster {number}"));
-        let key = KEY.map(|(state, colour)| {
-            format!(r#"<span style="background:{colour}"></span>"#) + &self.html(state)
+        self.heading(&text!("Timeline of cluster {number}"));
+        self.add(html! {
+            p.key {
+                @for (state, colour) in KEY { span style={ "background:" (colour) } {} (self.say(state)) }
+            }
+            (Html::from_already_escaped(timeline(session, self.language.translate)))
         });
-        self.body += &element(r#"p class="key""#, &key.concat());
-        self.body += &timeline(session, self.language.translate);
         let [(detection, _), (decision, _), (recovery, _), ..] = KEY;
         let head =
             ["Rehearsed event", "Time of the fault", detection, decision, recovery, "Whole outage"];
@@ -247,31 +254,31 @@ impl Page {
             let total = milliseconds(of.recovered_ms - of.fault_ms);
             [of.event.to_owned(), seconds(of.fault_ms), first, second, third, total]
         });
-        self.table("table", &head, phases);
+        self.table(None, &head, phases);
         self.paragraph(
-            "p",
             "The phases come from polling the nodes, so they are less exact than the RTO. After \
              the loss of a city, the RTO counts only from the second operator's approval.",
         );
-        self.paragraph("h2", "Steps and observations");
+        self.heading("Steps and observations");
         let steps = (1..).zip(&session.steps);
         self.table(
-            "table",
+            None,
             &[],
             steps.map(|(at, it): (u32, _)| [at.to_string(), seconds(it.at_ms), it.what.clone()]),
         );
         self.alerts(&session.alerts);
-        self.paragraph("h2", "State digests at the end of the drill");
+        self.heading("State digests at the end of the drill");
         let digests = session.digests.iter().map(|of| {
             [of.node.clone(), text!("log index {}", of.log_index), of.state_sha256.clone()]
         });
-        self.table("table", &[], digests);
+        self.table(None, &[], digests);
     }
 
     fn alerts(&mut self, alerts: &AlertReport) {
-        self.paragraph("h2", "Alert rules");
+        self.heading("Alert rules");
         if let Some(why) = &alerts.not_evaluated_because {
-            self.paragraph(r#"p class="not""#, &text!("The alerts were not evaluated: {why}"));
+            let warning = text!("The alerts were not evaluated: {why}");
+            self.add(html! { p.not { (self.say(&warning)) } });
         }
         let head = [
             "Checked situation",
@@ -307,7 +314,7 @@ impl Page {
                 file,
             ]
         });
-        self.table("table", &head, rows);
+        self.table(None, &head, rows);
     }
 }
 

@@ -1,10 +1,12 @@
 //! The metrics of the latest settlement day. They contain no amounts, quantities or accounts,
 //! because the metrics port has no authentication.
 
+use prometheus::proto::MetricType::GAUGE;
 use registry_ledger::calendar::beijing_day_end;
 use registry_ledger::{DayState, DaySummary, LedgerTime};
 
-use super::text::{Text, flag};
+use super::families::Families;
+use super::text::flag;
 
 const STATES: [(DayState, &str); 8] = [
     (DayState::Open, "open"),
@@ -18,17 +20,17 @@ const STATES: [(DayState, &str); 8] = [
 ];
 
 /// Writes every series even if no day was opened yet, so that a series never starts in mid-day.
-pub(super) fn write(text: &mut Text, day: Option<&DaySummary>) {
+pub(super) fn write(metrics: &mut Families, day: Option<&DaySummary>) {
     let help = "1 for the state of the latest settlement day, and 0 for the other states.";
-    text.about("gauge", "day_state", help);
+    metrics.about(GAUGE, "day_state", help);
     for (state, name) in STATES {
         let is_current = day.is_some_and(|day| day.state == state);
-        text.line("day_state", &format!("{{state=\"{name}\"}}"), flag(is_current));
+        metrics.sample(&[("state", name)], flag(is_current));
     }
 
     let help = "Trades of the latest settlement day, by status: `pending` (delivery was not \
          attempted yet), `delivered`, `held` or `failed`.";
-    text.about("gauge", "day_trades", help);
+    metrics.about(GAUGE, "day_trades", help);
     let [all, delivered, held, failed] = day.map_or([0; 4], |day| {
         [day.trade_count, day.delivered_count, day.held_count, day.failed_count]
     });
@@ -36,7 +38,7 @@ pub(super) fn write(text: &mut Text, day: Option<&DaySummary>) {
     for (status, count) in
         [("pending", pending), ("delivered", delivered), ("held", held), ("failed", failed)]
     {
-        text.line("day_trades", &format!("{{status=\"{status}\"}}"), count as f64);
+        metrics.sample(&[("status", status)], count as f64);
     }
 
     let unix_seconds = |time: Option<LedgerTime>| time.map_or(0.0, |time| time.0 as f64 / 1e3);
@@ -59,6 +61,6 @@ pub(super) fn write(text: &mut Text, day: Option<&DaySummary>) {
             unix_seconds(day.and_then(|day| day.topup_deadline)),
         ),
     ] {
-        text.put("gauge", name, help, value);
+        metrics.put(GAUGE, name, help, value);
     }
 }

@@ -6,6 +6,7 @@
 //! Process supervisors use `/serving` on the same port to check the node's health.
 
 mod day;
+mod families;
 pub(super) mod text;
 
 use std::collections::VecDeque;

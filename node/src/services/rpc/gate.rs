@@ -24,8 +24,7 @@ use super::suspended::{SUSPENDED, UntilSuspended};
 use crate::operations::access;
 use crate::raft::{Directory, Replica, Unavailable};
 use crate::security::Certificates;
-use crate::security::Port;
-use crate::security::identity::{AccessError, Caller, Principal, Role};
+use crate::security::{AccessError, Caller, Port, Principal, Role};
 use crate::services::quota::{CallQuota, Identity, LimitReached, Quotas};
 
 /// Header with the cluster id. Every response has it, and clients send it once they know it.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use anyhow::Result;
+use maud::{DOCTYPE, Html, html};
 use qrcodegen::{QrCode, QrCodeEcc};
 use registry_presentation::language::{self, Language};
 use registry_presentation::output::{self, Record};
@@ -12,7 +13,8 @@ use registry_presentation::say;
 
 use super::claim::Claim;
 
-const FRAME: &str = include_str!("paper.html");
+const STYLE: Html = Html::from_already_escaped_const(include_str!("paper.css"));
+const HOW_TO_VERIFY: Html = Html::from_already_escaped_const(include_str!("how_to_verify.html"));
 /// Maximum bytes per QR code, so that a camera can read a code that is 8 cm wide. A certificate
 /// from a journal of 100 million events needs about 2,100 bytes.
 const BYTES_PER_CODE: usize = 2_400;
@@ -44,43 +46,35 @@ fn label(title: &str) -> String {
     label
 }
 
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
-}
-
-fn element(name: &str, inside: &str) -> String {
-    format!("<{name}>{inside}</{name}>")
-}
-
 /// Returns the Chinese text, followed by the English text if it differs.
-fn both(chinese: &str, english: &str) -> String {
-    match chinese == english {
-        true => escaped(english),
-        false => escaped(chinese) + " " + &element("small", &escaped(english)),
-    }
+fn both(chinese: &str, english: &str) -> Html {
+    html! { (chinese) @if chinese != english { " " small { (english) } } }
 }
 
-fn sentence(text: &str) -> String {
+fn sentence(text: &str) -> Html {
     both(&Language::Zh.say(text), text)
 }
 
 /// Returns the bilingual title and value of each cell.
-fn cells(chinese: &Record, english: &Record) -> Vec<(String, String)> {
+fn cells(chinese: &Record, english: &Record) -> Vec<(Html, Html)> {
     let zh = language::reading(Language::Zh, || chinese.titled_words());
     let en = language::reading(Language::En, || english.titled_words());
     zh.iter().zip(en).map(|(zh, en)| (both(&zh.0, &label(&en.0)), both(&zh.1, &en.1))).collect()
 }
 
-fn list(name: &str, chinese: &[Record], english: &[Record]) -> String {
+fn list(name: &str, chinese: &[Record], english: &[Record]) -> Html {
     let rows: Vec<_> = chinese.iter().zip(english).map(|(zh, en)| cells(zh, en)).collect();
-    let Some(first) = rows.first() else { return String::new() };
     let [zh, en] =
         [Language::Zh, Language::En].map(|it| language::reading(it, || output::title(name)));
-    let head: String = first.iter().map(|(title, _)| element("th", title)).collect();
-    let body = rows.iter().map(|row| row.iter().map(|(_, value)| element("td", value)).collect());
-    let rows: String =
-        [head].into_iter().chain(body).map(|row: String| element("tr", &row)).collect();
-    element("table", &(element("caption", &both(&zh, &label(&en))) + &rows))
+    html! {
+        @if let Some(first) = rows.first() {
+            table {
+                caption { (both(&zh, &label(&en))) }
+                tr { @for (title, _) in first { th { (title) } } }
+                @for row in &rows { tr { @for (_, value) in row { td { (value) } } } }
+            }
+        }
+    }
 }
 
 /// Splits the text into as few QR codes as possible. It splits at line ends unless a line is too
@@ -112,12 +106,12 @@ fn code(part: &str) -> Result<String> {
 }
 
 /// Returns a table row for each fact whose key is selected.
-fn fact_rows(chinese: &Record, english: &Record, is_selected: impl Fn(&str) -> bool) -> String {
-    let facts = english.shown_keys().zip(cells(chinese, english));
-    facts
-        .filter(|(key, _)| is_selected(key))
-        .map(|(_, (title, value))| element("tr", &(element("th", &title) + &element("td", &value))))
-        .collect()
+fn fact_rows(chinese: &Record, english: &Record, is_selected: impl Fn(&str) -> bool) -> Html {
+    html! {
+        @for (key, (title, value)) in english.shown_keys().zip(cells(chinese, english)) {
+            @if is_selected(key) { tr { th { (title) } td { (value) } } }
+        }
+    }
 }
 
 /// Returns the sentence that opens a search report or a pledge certificate.
@@ -166,21 +160,32 @@ pub(super) fn page(claim: impl Fn() -> Claim, certificate: &str) -> Result<Strin
         both(&chinese, &language::reading(Language::En, || text(&en.record)))
     };
     let is_main = |key: &str| !ISSUE_KEYS.contains(&key) && !TECHNICAL_KEYS.contains(&key);
-    let mut tables = element("table", &fact_rows(&zh.record, &en.record, is_main));
-    tables.extend(zh.lists.iter().zip(&en.lists).map(|(zh, en)| list(zh.0, &zh.1, &en.1)));
-    let filling = [
-        escaped(&Language::Zh.say(en.title)),
-        sentence(en.title),
-        bilingual(statement),
-        tables,
-        bilingual(issuer),
-        escaped(&en.record.words("certified_at_ms")),
-        en.limits.iter().map(|limit| element("li", &sentence(limit))).collect(),
-        fact_rows(&zh.record, &en.record, |key| TECHNICAL_KEYS.contains(&key)),
-        parts(certificate).iter().map(|part| code(part)).collect::<Result<_>>()?,
-        escaped(certificate),
-    ];
-    // Fill the template in one pass, because a name could look like a placeholder.
-    let filling = filling.iter().map(String::as_str).chain([""]);
-    Ok(FRAME.split("<!--here-->").zip(filling).flat_map(<[&str; 2]>::from).collect())
+    let codes: String = parts(certificate).iter().map(|part| code(part)).collect::<Result<_>>()?;
+    let page = html! {
+        (DOCTYPE)
+        html lang="zh-CN" {
+            meta charset="utf-8";
+            meta http-equiv="Content-Security-Policy"
+                content=r"default-src 'none'; style-src 'unsafe-inline'";
+            title { (Language::Zh.say(en.title)) }
+            style { (STYLE) }
+            h1 { (sentence(en.title)) }
+            p.statement { (bilingual(statement)) }
+            table { (fact_rows(&zh.record, &en.record, is_main)) }
+            @for (zh, en) in zh.lists.iter().zip(&en.lists) { (list(zh.0, &zh.1, &en.1)) }
+            p.issue {
+                (both("出具机构", r"Issuing body")) "：" b { (bilingual(issuer)) } br;
+                (both("出具时间", r"Time of issue")) "：" (en.record.words("certified_at_ms"))
+            }
+            h2 { (both("说明", r"Notes")) }
+            ul { @for limit in en.limits.iter() { li { (sentence(limit)) } } }
+            (HOW_TO_VERIFY)
+            h2 { (both("技术信息", r"Technical details")) }
+            table.technical {
+                (fact_rows(&zh.record, &en.record, |key| TECHNICAL_KEYS.contains(&key)))
+            }
+            section { div { (Html::from_already_escaped(codes)) } pre { (certificate) } }
+        }
+    };
+    Ok(page.into_string())
 }

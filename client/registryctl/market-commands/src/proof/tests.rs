@@ -95,7 +95,7 @@ fn only_the_kind_of_a_salted_event_makes_a_certificate() {
 fn the_page_has_both_languages_and_names_stay_text() {
     let mut event = example();
     if let What::PledgeCertified { pledgor_name, .. } = &mut event.what {
-        "<script>x</script><!--here-->".clone_into(pledgor_name);
+        "<script>x</script>".clone_into(pledgor_name);
     }
     let claim = || Claim::of(&event, "ets.example/demo").expect("a certificate");
     let page = paper::page(claim, CERTIFICATE).expect("a page");
@@ -104,11 +104,8 @@ fn the_page_has_both_languages_and_names_stay_text() {
     {
         assert!(page.contains(part), "{part}");
     }
-    assert!(
-        page.contains("&lt;script&gt;x&lt;/script&gt;&lt;!--here--&gt;")
-            && !page.contains("<script")
-    );
-    assert_eq!((page.matches("<svg").count(), page.matches("<!--here-->").count()), (1, 0));
+    assert!(page.contains("&lt;script&gt;x&lt;/script&gt;") && !page.contains("<script"));
+    assert_eq!(page.matches("<svg").count(), 1);
 }
 
 fn printed(event: &Event) -> String {

@@ -1,6 +1,6 @@
 //! Renders a readiness report as a printable page in the selected language.
 
-use registry_drill::html::{element, escaped};
+use maud::{DOCTYPE, Html, html};
 use registry_presentation::language::{self, say};
 use registry_presentation::output;
 use registry_support::text;
@@ -8,33 +8,43 @@ use registry_support::text;
 use super::source::{Measure, Source};
 use super::summary::{Kind, Outcome, Summary};
 
-const FRAME: &str = include_str!("page.html");
+const STYLE: Html = Html::from_already_escaped_const(include_str!("page.css"));
 /// The content of a cell that has no value.
 const BLANK: &str = "–";
 
 pub(super) fn page(summary: &Summary) -> String {
     let title = sentence("Disaster recovery readiness report");
     let kinds = summary.kinds();
-    let body = [
-        element("h1", &title),
-        overview(summary),
-        section("Results of the drills", &results(&kinds)),
-        section("Failed drills and their causes", &failures(summary)),
-        section("Recovery time (RTO)", &recovery_times(&kinds)),
-        section("Data loss (RPO)", &data_loss(summary)),
-        section("Scope of this report", &scope(summary)),
-        section("Source reports", &sources(summary)),
-        section("How to check this report", &verification(summary)),
+    let sections = [
+        ("Results of the drills", results(&kinds)),
+        ("Failed drills and their causes", failures(summary)),
+        ("Recovery time (RTO)", recovery_times(&kinds)),
+        ("Data loss (RPO)", data_loss(summary)),
+        ("Scope of this report", scope(summary)),
+        ("Source reports", sources(summary)),
+        ("How to check this report", verification(summary)),
     ];
-    // Fill the template in one pass, because a name could look like a placeholder.
-    let filling = [language::chosen().code(), &title, &body.join("\n"), ""];
-    FRAME.split("<!--here-->").zip(filling).flat_map(<[&str; 2]>::from).collect()
+    let page = html! {
+        (DOCTYPE)
+        html lang=(language::chosen().code()) {
+            meta charset="utf-8";
+            meta name="viewport" content=r"width=device-width, initial-scale=1";
+            meta http-equiv="Content-Security-Policy"
+                content=r"default-src 'none'; style-src 'unsafe-inline'";
+            title { (title) }
+            style { (STYLE) }
+            h1 { (title) }
+            (overview(summary))
+            @for (heading, content) in sections { h2 { (sentence(heading)) } (content) }
+        }
+    };
+    page.into_string()
 }
 
-fn overview(summary: &Summary) -> String {
+fn overview(summary: &Summary) -> Html {
     let facts = facts(&[
-        ("Cluster id", summary.cluster_id().map_or(BLANK.to_owned(), text)),
-        ("Period (Beijing time)", [text(&summary.from), text(&summary.to)].join(" ~ ")),
+        ("Cluster id", text(summary.cluster_id().unwrap_or(BLANK))),
+        ("Period (Beijing time)", html! { (text(&summary.from)) " ~ " (text(&summary.to)) }),
         ("Report created at", time(summary.created_at_ms)),
     ]);
     let counts = [
@@ -42,15 +52,18 @@ fn overview(summary: &Summary) -> String {
         ("Failed drills", summary.failed().count(), true),
         ("Kinds of drill not run", summary.not_run().len(), true),
     ];
-    let counts = counts.map(|(label, count, is_bad)| {
-        let class = if is_bad && count > 0 { "bad" } else { "" };
-        element("p", &(styled("b", class, &count.to_string()) + &sentence(label)))
-    });
-    let verdict = styled("p", "verdict", &sentence(&summary.verdict()));
-    [facts, verdict, styled("div", "counts", &counts.concat())].concat()
+    html! {
+        (facts)
+        p.verdict { (sentence(&summary.verdict())) }
+        div.counts {
+            @for (label, count, is_bad) in counts {
+                p { b.bad[is_bad && count > 0] { (count) } (sentence(label)) }
+            }
+        }
+    }
 }
 
-fn results(kinds: &[Kind<'_>]) -> String {
+fn results(kinds: &[Kind<'_>]) -> Html {
     let head = ["Drill name", "Rehearsed event", "Drill result", "Passed drills", "Failed drills"];
     let rows = kinds.iter().map(|kind| {
         [
@@ -61,28 +74,23 @@ fn results(kinds: &[Kind<'_>]) -> String {
             flagged_number(kind.failed() as u64, kind.failed() > 0),
         ]
     });
-    table(head, rows)
-        + &note(
-            "A kind of drill counts as failed if any of its drills in the period failed, even if \
+    with_note(
+        table(head, rows),
+        "A kind of drill counts as failed if any of its drills in the period failed, even if \
              a later drill passed.",
-        )
+    )
 }
 
-fn failures(summary: &Summary) -> String {
+fn failures(summary: &Summary) -> Html {
     let rows = summary.failed().map(|source| {
-        let causes = source.failures();
-        let causes: Vec<String> = causes.iter().map(|why| sentence(why)).collect();
-        let file = element("code", &text(&source.file));
-        [
-            name(&source.report.name),
-            time(source.signed_at_ms()),
-            causes.join("<br>") + "<br>" + &file,
-        ]
+        let causes =
+            html! { @for why in source.failures().iter() { (sentence(why)) br; } (code(&source.file)) };
+        [name(&source.report.name), time(source.signed_at_ms()), causes]
     });
     table(["Drill name", "Signed at", "Causes and source report"], rows)
 }
 
-fn recovery_times(kinds: &[Kind<'_>]) -> String {
+fn recovery_times(kinds: &[Kind<'_>]) -> Html {
     let head = [
         "Drill and measured step",
         "Times measured",
@@ -96,22 +104,22 @@ fn recovery_times(kinds: &[Kind<'_>]) -> String {
     let rows = kinds.iter().flat_map(|kind| {
         kind.worst_measures().into_iter().map(|measure| recovery_time(kind.name, &measure))
     });
-    table(head, rows)
-        + &note(
-            "The recovery time is the longest time without a response to a test client. For the \
+    with_note(
+        table(head, rows),
+        "The recovery time is the longest time without a response to a test client. For the \
              step restore, it is the duration of the restore. Each figure is the worst of the \
              period's reports. The limits are those in force at the time of the drill. They apply \
              to the figures without stalls, which exclude any time in which the machine that ran \
              the drill was itself stalled.",
-        )
+    )
 }
 
-fn recovery_time(drill: &str, measure: &Measure) -> [String; 8] {
+fn recovery_time(drill: &str, measure: &Measure) -> [Html; 8] {
     let figure = |ms: u64, limit: Option<u64>| flagged_number(ms, limit.is_some_and(|of| ms > of));
-    let limit = |limit: Option<u64>| limit.map_or(styled("span", "number", BLANK), number);
+    let limit = |limit: Option<u64>| limit.map_or(blank(), number);
     let step = match measure.event == drill {
         true => name(drill),
-        false => [name(drill), name(&measure.event)].join(" / "),
+        false => html! { (name(drill)) " / " (name(&measure.event)) },
     };
     [
         step,
@@ -129,7 +137,7 @@ fn recovery_time(drill: &str, measure: &Measure) -> [String; 8] {
     ]
 }
 
-fn data_loss(summary: &Summary) -> String {
+fn data_loss(summary: &Summary) -> Html {
     if summary.sources.is_empty() {
         return nothing();
     }
@@ -144,13 +152,12 @@ fn data_loss(summary: &Summary) -> String {
     ];
     let losses =
         losses.map(|(label, count)| [sentence(label), flagged_number(count, count > 0), number(0)]);
-    let blank = styled("span", "number", BLANK);
-    let written = [sentence("Writes acknowledged during the drills"), written, blank];
+    let written = [sentence("Writes acknowledged during the drills"), written, blank()];
     let head = ["Measured quantity", "Total of the period", "Allowed maximum"];
     table(head, [written].into_iter().chain(losses))
 }
 
-fn scope(summary: &Summary) -> String {
+fn scope(summary: &Summary) -> Html {
     let general = [
         "The operators' program measures each drill. A node's signature shows that a report has \
          not changed since the time of signing. It does not confirm the measurements.",
@@ -159,14 +166,14 @@ fn scope(summary: &Summary) -> String {
     ];
     let caveats = summary.caveats();
     let all = caveats.iter().map(String::as_str).chain(general);
-    element("ul", &all.map(|caveat| element("li", &sentence(caveat))).collect::<String>())
+    html! { ul { @for caveat in all { li { (sentence(caveat)) } } } }
 }
 
-fn sources(summary: &Summary) -> String {
+fn sources(summary: &Summary) -> Html {
     let row = |source: &Source| {
         [
-            [text(&source.file), text(&source.sha256)].map(|of| element("code", &of)).join("<br>"),
-            [time(source.signed_at_ms()), text(&source.report.signature.node)].join("<br>"),
+            html! { (code(&source.file)) br; (code(&source.sha256)) },
+            html! { (time(source.signed_at_ms())) br; (text(&source.report.signature.node)) },
             outcome(Outcome::of(source)),
         ]
     };
@@ -174,13 +181,11 @@ fn sources(summary: &Summary) -> String {
     table(head, summary.sources.iter().map(row))
 }
 
-fn verification(summary: &Summary) -> String {
-    let code = |value: &str| element("code", &text(value));
+fn verification(summary: &Summary) -> Html {
     let Summary { from, to, newest_sha256, .. } = summary;
     let command = format!(
         r"registryctl drill readiness --reports DIR --peer-ca FILE --from {from} --to {to} --newest {newest_sha256}"
     );
-    let words: Vec<String> = command.split(' ').map(name).collect();
     let steps = sentence(
         "This page is not signed. To check it, obtain the folder of drill reports (DIR) and the \
          registry's peer CA (FILE), and run the following command. It verifies every signature \
@@ -189,75 +194,78 @@ fn verification(summary: &Summary) -> String {
     let facts = facts(&[
         ("SHA-256 of the peer CA's file", code(&summary.peer_ca_sha256)),
         ("SHA-256 of the newest report", code(newest_sha256)),
-        ("Verified reports outside the period", summary.reports_outside_period.to_string()),
+        ("Verified reports outside the period", html! { (summary.reports_outside_period) }),
     ]);
-    [element("p", &steps), element("p", &element("code", &words.join(" "))), facts].concat()
+    html! {
+        p { (steps) }
+        p { code { @for word in command.split(' ') { (name(word)) " " } } }
+        (facts)
+    }
 }
 
-/// Escapes a text that came from a report or from the user.
-fn text(value: &str) -> String {
-    escaped(&text::plain(value))
+/// Shows a text that came from a report or from the user.
+fn text(value: &str) -> Html {
+    html! { (text::plain(value)) }
 }
 
-/// Translates and escapes a sentence.
-fn sentence(english: &str) -> String {
+fn sentence(english: &str) -> Html {
     text(&say(english))
 }
 
-/// Returns a text that is not broken across lines.
-fn name(value: &str) -> String {
-    styled("span", "name", &text(value))
+fn code(value: &str) -> Html {
+    html! { code { (text(value)) } }
 }
 
-fn time(unix_ms: i64) -> String {
+/// Returns a text that is not broken across lines.
+fn name(value: &str) -> Html {
+    html! { span.name { (text(value)) } }
+}
+
+fn time(unix_ms: i64) -> Html {
     name(&output::moment("signed_at_ms", &unix_ms.into()).unwrap_or_default())
 }
 
-fn number(value: u64) -> String {
+fn blank() -> Html {
+    html! { span.number { (BLANK) } }
+}
+
+fn number(value: u64) -> Html {
     flagged_number(value, false)
 }
 
-fn flagged_number(value: u64, is_bad: bool) -> String {
+fn flagged_number(value: u64, is_bad: bool) -> Html {
     let digits = output::grouped(&value.to_string());
-    styled("span", "number", &if is_bad { styled("b", "bad", &digits) } else { digits })
+    html! { span.number { @if is_bad { b.bad { (digits) } } @else { (digits) } } }
 }
 
-fn outcome(outcome: Outcome) -> String {
+fn outcome(outcome: Outcome) -> Html {
     let class = if outcome == Outcome::Passed { "good" } else { "bad" };
-    styled("span", class, &outcome.words())
+    html! { span class=(class) { (outcome.words()) } }
 }
 
-fn note(english: &str) -> String {
-    element("p", &element("small", &sentence(english)))
+fn with_note(table: Html, english: &str) -> Html {
+    html! { (table) p { small { (sentence(english)) } } }
 }
 
-fn nothing() -> String {
-    element("p", &sentence("None in this period."))
+fn nothing() -> Html {
+    html! { p { (sentence("None in this period.")) } }
 }
 
-fn section(heading: &str, content: &str) -> String {
-    element("h2", &sentence(heading)) + content
+/// Returns a table of English labels and their values.
+fn facts(rows: &[(&str, Html)]) -> Html {
+    html! { table { @for (label, value) in rows { tr { th { (sentence(label)) } td { (value) } } } } }
 }
 
-/// Returns a table of English labels and their values, which are already HTML.
-fn facts(rows: &[(&str, String)]) -> String {
-    let row = |(label, value): &(&str, String)| {
-        element("tr", &(element("th", &sentence(label)) + &element("td", value)))
-    };
-    element("table", &rows.iter().map(row).collect::<String>())
-}
-
-/// Returns a table with English headings, whose cells are already HTML.
-fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
-    let rows: String =
-        rows.map(|row| element("tr", &row.map(|cell| element("td", &cell)).concat())).collect();
-    if rows.is_empty() {
+/// Returns a table with English headings.
+fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [Html; N]>) -> Html {
+    let mut rows = rows.peekable();
+    if rows.peek().is_none() {
         return nothing();
     }
-    let head = element("tr", &head.map(|title| element("th", &sentence(title))).concat());
-    element("table", &(element("thead", &head) + &element("tbody", &rows)))
-}
-
-fn styled(tag: &str, class: &str, inside: &str) -> String {
-    format!(r#"<{tag} class="{class}">{inside}</{tag}>"#)
+    html! {
+        table {
+            thead { tr { @for title in head { th { (sentence(title)) } } } }
+            tbody { @for row in rows { tr { @for cell in row { td { (cell) } } } } }
+        }
+    }
 }
