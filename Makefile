@@ -85,7 +85,7 @@ test-hardware-keys: setup-quick #- Signs with keys in SoftHSM on real nodes, als
 test-offsite: setup-quick #- Tests encrypted backups of real nodes against SeaweedFS and the age tool
 	@.ci/with-object-store $(MAKE) --no-print-directory test ARGS="--workspace --run-ignored only -E '(binary(=recovery) & test(offsite::)) | (package(registry-offsite) & not test(ten_gigabytes))'"
 
-test-console: build ## Tests the console in Chromium and Firefox on real nodes (ALL_BROWSER_TESTS=1 runs every test in every browser)
+test-console: build ## Tests the console in Chromium and Firefox on real nodes (ALL_BROWSER_TESTS=1 adds the large lists, the walls and more browsers)
 	@.ci/setup-console --all-browsers
 	@cd $(CONSOLE) && REGISTRY_PROGRAMS=$(BIN) node --test --test-reporter=spec --test-concurrency=1 $(ARGS) tests/*.test.js
 

@@ -1,6 +1,6 @@
 //! Keeps `proto/messages.txt`, the list of all messages, in step with their declarations.
 //!
-//! `WRITE_REFERENCE=1` rewrites the list.
+//! `make generate` rewrites the list.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -51,7 +51,7 @@ fn the_reference_lists_every_message_and_no_signature_has_changed() {
     if std::env::var_os("WRITE_REFERENCE").is_some() {
         fs::write(&path, &expected).expect("writable");
     } else {
-        assert!(listed == expected, "rewrite {} with WRITE_REFERENCE=1", path.display());
+        assert!(listed == expected, "rewrite {} with `make generate`", path.display());
     }
 }
 

@@ -1,13 +1,12 @@
 //! Keeps the generated parts of the manual in step with the code.
 //!
 //! The package that owns a subject, such as the alarms, renders it in a test and passes the result
-//! to [`assert_generated`]. With `WRITE_REFERENCE=1`, that test rewrites the page.
+//! to [`assert_generated`]. Under `make generate`, that test rewrites the page.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-const BEGIN: &str =
-    "<!-- Generated from the code: WRITE_REFERENCE=1 make test ARGS=reference -->\n";
+const BEGIN: &str = "<!-- Generated from the code: make generate -->\n";
 const END: &str = "<!-- End of the generated part. -->\n";
 
 /// Returns the root of the repository in which a test runs. The path is not compiled in, because
@@ -54,7 +53,7 @@ pub fn assert_generated(page: &str, content: &str) {
         let difference = text.lines().zip(current.lines()).find(|(old, new)| old != new);
         let (documented, generated) = difference.unwrap_or_default();
         panic!(
-            "{page} is out of date. Run `WRITE_REFERENCE=1 make test ARGS=reference`.\n\
+            "{page} is out of date. Run `make generate`.\n\
              page: {documented}\ncode: {generated}"
         );
     }

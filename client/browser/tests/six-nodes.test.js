@@ -22,6 +22,9 @@ import { truth } from './truth.js';
 import { realCertificates } from './verifier.js';
 import { walls } from './walls.js';
 
+/** These suites load thousands of records, which takes minutes. */
+const LARGE = { skip: !browser.RUNS_ALL_TESTS };
+
 describe('the console on six nodes', () => {
   before(async () => {
     await cluster.startSixNodes(Number(process.env.HISTORY_DAYS ?? 30));
@@ -42,12 +45,12 @@ describe('the console on six nodes', () => {
     bookedOnceAfterElection();
     notifierAcrossCities();
   });
-  // From here on, an officer's lists have 20,000 trades and 10,000 pledges, and take seconds to load.
-  describe('live', live);
-  describe('exceptions', exceptions);
+  // This suite leaves 20,000 trades and 10,000 pledges, so an officer's lists then take seconds to load.
+  describe('live', LARGE, live);
+  describe('exceptions', LARGE, exceptions);
   describe('emissions', emissions);
-  describe('walls', walls);
-  describe('public wall', publicWall);
+  describe('walls', LARGE, walls);
+  describe('public wall', LARGE, publicWall);
   describe('offline verifier', realCertificates);
   describe('set aside', setAside);
   describe('drills', drills);

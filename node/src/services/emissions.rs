@@ -19,6 +19,7 @@ use crate::services::query::source::LiveHistory;
 use crate::services::rpc::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::rpc::page::Page;
 use crate::services::rpc::reading::Basis;
+use crate::services::view::event::readers;
 
 type Reply<T> = Result<Response<T>, Status>;
 
@@ -272,4 +273,14 @@ events! {
     FactorSet { factor: factor };
     IntensityConsentSet { account_id: account, bank_id: bank, until_date: until };
     MeasureRecorded { account_id: account, measure: measure };
+}
+
+readers! {
+    EmissionsEvent for reader;
+
+    reader.holds(account) =>
+        InstallationsSet { account installations } MeasureRecorded { account measure }
+        InstallationsVerified { account year verified }
+        EmissionsDeclared { account year declarations };
+    reader.holds(account) || reader.is_bank(bank) => IntensityConsentSet { account bank until };
 }

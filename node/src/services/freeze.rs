@@ -1,6 +1,7 @@
 //! The events of court freezes. `PledgeService` lists the freezes, and `ControlService` orders them.
 
 use crate::services::encode::events::events;
+use crate::services::view::event::readers;
 
 events! {
     FreezeEvent;
@@ -27,4 +28,21 @@ events! {
     FreezeExecuted {
         freeze_id: freeze, account_id: account, document: document, document_sha256: document_sha256
     };
+}
+
+readers! {
+    FreezeEvent for reader;
+
+    reader.holds(account) =>
+        Frozen { freeze target account court document stayed }
+        FreezeLifted { freeze account document stayed }
+        FreezeExpired { freeze account stayed }
+        FreezeExpirySet { freeze account expires_on document }
+        FreezeQueued { freeze account quantity amount };
+    true =>
+        FreezeAdvanced { freeze account }
+        FreezeExecuted { freeze account document document_sha256 }
+        FrozenMoneyPaid { freeze account payee document document_sha256 }
+        WithdrawalHeld { withdrawal account bank }
+        WithdrawalResumed { withdrawal account bank };
 }

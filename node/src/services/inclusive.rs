@@ -19,6 +19,7 @@ use crate::services::query::source::LiveHistory;
 use crate::services::rpc::gateway::{Gateway, page_size, page_size_of};
 use crate::services::rpc::reading::Basis;
 use crate::services::rpc::writes::writes;
+use crate::services::view::event::readers;
 
 /// Maximum number of personal accounts on one page. This limit and the default, `USUAL_ACCOUNTS`,
 /// are high because each account needs few bytes.
@@ -243,4 +244,12 @@ events! {
     };
     VoucherRedeemed { voucher_id: voucher, bank_id: bank };
     VouchersExpired { voucher_ids: vouchers };
+}
+
+readers! {
+    InclusiveEvent for reader;
+
+    reader.is_bank(bank) =>
+        VoucherIssued { voucher account platform bank grams amount expires_at }
+        VoucherRedeemed { voucher bank };
 }

@@ -11,6 +11,7 @@ use crate::services::encode::events::events;
 use crate::services::query::publication::cut_off_day;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::writes::writes;
+use crate::services::view::event::readers;
 
 pub(super) struct Instruments(pub(super) Gateway);
 
@@ -47,4 +48,10 @@ events! {
     InstrumentRegistered { instrument: instrument, reference_price_yuan: reference_price };
     Issued { document: document };
     UsableUntilSet { instrument: instrument, usable_until_date: usable_until };
+}
+
+readers! {
+    InstrumentEvent for reader;
+
+    reader.is_firm() => Issued { document };
 }

@@ -12,6 +12,7 @@ use crate::services::encode::events::events;
 use crate::services::encode::wire_field::OnWire as _;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::writes::writes;
+use crate::services::view::event::readers;
 
 pub(super) struct Locks(pub(super) Gateway);
 
@@ -73,4 +74,14 @@ events! {
         lock_id: lock, account_id: account, house_account_id: house, left_tco2e: left,
         document: document
     };
+}
+
+readers! {
+    LockEvent for reader;
+
+    reader.holds(account) || reader.holds(house) =>
+        LockOffered { lock account house instrument quantity reference }
+        LockAccepted { lock account house } LockReleased { lock account house left }
+        LockTaken { lock account house left document }
+        LockRestored { lock account house left };
 }

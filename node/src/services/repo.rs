@@ -12,6 +12,7 @@ use crate::security::Caller;
 use crate::services::encode::events::events;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::writes::writes;
+use crate::services::view::event::readers;
 
 type Reply<T> = Result<Response<T>, Status>;
 
@@ -111,4 +112,15 @@ events! {
     RepoReturnMissed { repo_id: repo, seller_account: seller, buyer_account: buyer, shortage: reason };
     RepoFailed { repo_id: repo, seller_account: seller, buyer_account: buyer, shortage: reason };
     RepoExpired { repo_id: repo, seller_account: seller, buyer_account: buyer };
+}
+
+readers! {
+    RepoEvent for reader;
+
+    reader.holds(&terms.seller) || reader.holds(&terms.buyer) =>
+        RepoProposed { repo terms expires_at };
+    reader.holds(seller) || reader.holds(buyer) =>
+        RepoOpened { repo seller buyer } RepoDeclined { repo seller buyer reason }
+        RepoReturned { repo seller buyer } RepoReturnMissed { repo seller buyer reason }
+        RepoFailed { repo seller buyer reason } RepoExpired { repo seller buyer };
 }

@@ -13,6 +13,7 @@ use crate::services::encode::events::events;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::status;
 use crate::services::rpc::writes::writes;
+use crate::services::view::event::readers;
 
 pub(super) struct Roster(pub(super) Gateway);
 
@@ -78,4 +79,12 @@ events! {
         application_sha256: sha256, participant: participant, identity: identity,
         effect_count: effects, document: document
     };
+}
+
+readers! {
+    RosterEvent for reader;
+
+    true =>
+        PersonSuspended { identity reason } PersonReinstated { identity document }
+        ApplicationAccepted { sha256 participant identity effects document };
 }

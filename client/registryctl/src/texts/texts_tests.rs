@@ -1,6 +1,6 @@
 //! Every text that users see has a Chinese translation.
 //!
-//! `WRITE_TEXTS=1 make test ARGS=texts::` adds an empty entry to `zh/*.po`
+//! `make generate` adds an empty entry to `zh/*.po`
 //! for each new text, and removes unused entries. Then translate the empty entries.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -197,7 +197,7 @@ fn assert_translated(files: &[(&str, Found, &str)]) {
     }
     assert!(
         missing.is_empty(),
-        "{} texts; note them with WRITE_TEXTS=1 and translate them: {missing:#?}",
+        "{} texts; note them with `make generate` and translate them: {missing:#?}",
         missing.len()
     );
 }
@@ -286,8 +286,8 @@ fn every_declared_message_has_a_chinese_template() {
         let path = root().join("client/registryctl/presentation/zh/messages.po");
         po_file::write_to_file(&after, &path).expect("writable");
     }
-    assert_eq!(missing, [""; 0], "note them with WRITE_TEXTS=1 and translate them");
-    assert_eq!(before.count(), after.count(), "remove unused entries with WRITE_TEXTS=1");
+    assert_eq!(missing, [""; 0], "note them with `make generate` and translate them");
+    assert_eq!(before.count(), after.count(), "remove unused entries with `make generate`");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Converts the events of the topic `cash` to proto messages.
 
 use crate::services::encode::events::events;
+use crate::services::view::event::readers;
 
 events! {
     CashEvent;
@@ -46,4 +47,28 @@ events! {
     TradingFeesCharged { account_id: account, through_date: through, fee_yuan: fee };
     WithdrawalReopened { withdrawal_id: withdrawal, account_id: account, bank_id: bank };
     TradingFeesAdjusted { account_id: account, amount_yuan: amount };
+}
+
+readers! {
+    CashEvent for reader;
+
+    true =>
+        Deposited {} WithdrawalRequested { withdrawal } WithdrawalConfirmed { withdrawal }
+        WithdrawalRejected { withdrawal reason } FeeCharged { document }
+        WithdrawalReopened { withdrawal account bank } SuspenseAllocated { document }
+        ReserveUsed { date trade claim document } ReserveRepaid { claim }
+        TradingFeesCharged { account through fee } TradingFeesAdjusted { account amount };
+    !reader.is_firm() =>
+        BankOpened { bank name } SuspenseDeposited { reference } PaidOut { document }
+        SuspenseReturned { document } ReserveFunded { document }
+        BalanceReported { bank as_of balance } PaymentReferenced { bank reference }
+        PaymentDated { bank date account amount }
+        PaymentMatched { bank event account amount booked_reference reference bank_date }
+        InstructionConfirmed { bank date trade amount reference bank_date };
+    reader.holds(account) || reader.is_bank(bank) =>
+        CoverSecured { date trade account bank repay_by } SecurityReleased { account bank }
+        SecurityTaken { account bank claim document }
+        ProceedsLocked { date trade account bank instrument repay_by }
+        ProceedsUnlocked { account bank instrument };
+    reader.holds(account) => LockedProceedsTaken { account bank instrument owed document };
 }

@@ -1,6 +1,7 @@
 //! Converts the events of the topic `compliance` to proto messages.
 
 use crate::services::encode::events::events;
+use crate::services::view::event::readers;
 
 events! {
     ComplianceEvent;
@@ -111,4 +112,46 @@ events! {
                 is_final: due.is_some(),
             });
     }
+}
+
+readers! {
+    ComplianceEvent for reader;
+
+    true => Transferred { cause document document_sha256 };
+    reader.is_firm() =>
+        Allocated { allocation province kind document }
+        AllocationReversed { allocation reverses account pending_recall }
+        SurrenderApplied { surrender province year } SurrenderApproved { surrender }
+        SurrenderDeclined { surrender reason }
+        SurrenderReversed { surrender account year quantity is_pending }
+        SurrenderEntrusted {
+            surrender account province year instrument quantity allocation document
+        }
+        ExcessReturned { surrender account document }
+        HelpAsked { surrender account helper province year instrument quantity }
+        HelpGiven { surrender account } HelpApproved { surrender account }
+        HelpDeclined { surrender account helper reason }
+        CarriedOver { carry_over sold_from sold_to net_sold document }
+        CarryOverLimitFixed { limit } CarryOverDeclined { application reason }
+        CarryOverApplied { application account from to quantity }
+        CarryOverProcessed { application carry_over document }
+        UnitsCancelled { cancellation beneficiary reason }
+        OffsetReceived { offset item refusal }
+        OffsetInstructed { instruction offset account part kind quantity surrender reason }
+        OffsetAnswered { instruction account is_refused answer }
+        EntitlementInherited { from to instrument given withheld }
+        RecallSecured { account };
+    reader.holds(account) =>
+        ProvinceAssigned { account province document }
+        SectorsSet { account sectors document }
+        EmissionsRecorded { emissions account year verified report_sha256 }
+        EmissionsCorrected { emissions corrects account verified report_sha256 document }
+        OffsetApplied { surrender offset account province year quantity }
+        PendingRecallSet { account instrument quantity document }
+        DeductionOrdered { account quantity reason document }
+        DeductionWithheld { account instrument quantity remaining }
+        EntitlementCarried { account instrument given withheld due document }
+        AllocationFinalized { account instrument quantity document }
+        ComplianceNoticeIssued { account year obligation deadline document }
+        ComplianceCertificateIssued { account year obligation in_time document };
 }

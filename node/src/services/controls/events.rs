@@ -1,6 +1,7 @@
 //! Converts the events of the topic `controls` to proto messages.
 
 use crate::services::encode::events::events;
+use crate::services::view::event::readers;
 
 events! {
     ControlsEvent;
@@ -18,4 +19,11 @@ events! {
     Declined { proposal_id: proposal, reason: reason };
     ProposalWithdrawn { proposal_id: proposal };
     ProposalExpired { proposal_id: proposal };
+}
+
+readers! {
+    ControlsEvent for reader;
+
+    true => Reversed { event document } TradeReversed { date trade document };
+    reader.is_bank(bank) => BankSecondPersonSet { bank required document };
 }

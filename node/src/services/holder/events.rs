@@ -1,6 +1,7 @@
 //! Converts the events of the topic `holder` to proto messages.
 
 use crate::services::encode::events::events;
+use crate::services::view::event::readers;
 
 events! {
     HolderEvent;
@@ -26,4 +27,20 @@ events! {
     };
     HoldingMoved {};
     ConsentSet { account_id: account, bank_id: bank, until_date: until };
+}
+
+readers! {
+    HolderEvent for reader;
+
+    true =>
+        AccountsLoaded { first count accounts_sha256 document }
+        ConsentSet { account bank until };
+    reader.is_firm() =>
+        HoldingMoved {} Reorganised { reorganisation from to province liable }
+        AccountClosed { account successor document };
+    reader.holds(account) =>
+        AccountOpened { account uscc name kind } LimitsSet { account limits document }
+        AccountChanged { account uscc name former_uscc former_name document }
+        AccountRestricted { account by scope reason document }
+        RestrictionLifted { account restriction document };
 }

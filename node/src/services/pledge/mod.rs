@@ -28,6 +28,7 @@ use crate::services::query::event;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::status;
 use crate::services::rpc::writes::writes;
+use crate::services::view::event::readers;
 use crate::services::view::pledge::{self as view, Reader};
 
 /// Maximum verifications in flight per stream.
@@ -350,4 +351,43 @@ events! {
             What::SubstitutionOffered(pledges::offered(pledge, substitution))
         };
     }
+}
+
+readers! {
+    PledgeEvent for reader;
+
+    reader.holds(pledgor) || reader.is_bank(pledgee) =>
+        PledgeProposed { pledge pledgor pledgee instrument quantity from terms expires_at };
+    reader.is_party(pledge) =>
+        PledgeAccepted { pledge } PledgeDeclined { pledge } PledgeExpired { pledge }
+        PledgeActivated { pledge filing_reference } PledgeAdded { pledge quantity }
+        PledgeReleased { pledge quantity left document }
+        PledgeCeilingSet { pledge ceiling document } VerificationCodeIssued { pledge }
+        MarginCalled { pledge price date cure_deadline } MarginCured { pledge price date }
+        PledgeDefaulted { pledge claim evidence_sha256 } ClaimPaid { pledge amount left }
+        ClaimCorrected { pledge claim evidence_sha256 } PledgeEnforcing { pledge document }
+        PledgedSold { pledge date trade quantity left }
+        ProceedsPaid { pledge amount disposed } PledgeRestored { pledge quantity amount }
+        SubstitutionOffered { pledge substitution } SubstitutionEnded { pledge }
+        Substituted { pledge instrument quantity };
+    reader.holds(account) || reader.is_bank(bank) =>
+        PledgeDrafted { account bank draft } DraftAccepted { account bank pledge };
+    reader.is_party(pledge)
+        || (awaits.follows_both_parties()
+            && amendment.assignee.as_ref().is_some_and(|it| reader.is_bank(it))) =>
+        AmendmentProposed { pledge quantity amendment awaits };
+    reader.is_party(pledge) || assignee.as_ref().is_some_and(|it| reader.is_bank(it)) =>
+        AmendmentDeclined { pledge assignee has_expired };
+    reader.is_party(pledge) || amendment.assignee.as_ref().is_some_and(|it| reader.is_bank(it))
+        || insurer.as_ref().is_some_and(|it| reader.holds(it)) =>
+        PledgeAmended { pledge quantity amendment insurer confirmation };
+    reader.is_party(pledge) || reader.holds(insurer) =>
+        InsurerNamed { pledge insurer policy } InsurerRemoved { pledge insurer }
+        ClaimTakenOver { pledge insurer amount } ProceedsForwarded { pledge insurer amount };
+    reader.holds(account) || reader.is_bank(bank) =>
+        SearchConsentSet { account bank until } UndertakingEnded { undertaking account bank }
+        UndertakingFulfilled { undertaking account bank pledge };
+    reader.holds(account) || reader.is_bank(&terms.bank) => UndertakingMade { account terms };
+    reader.holds(account) => UndertakingPostponed { undertaking account reason };
+    !reader.is_firm() => ProceedsTaken {};
 }

@@ -1,6 +1,7 @@
 //! Converts the events of the topic `proof` to proto messages.
 
 use crate::services::encode::events::events;
+use crate::services::view::event::readers;
 
 events! {
     ProofEvent;
@@ -57,4 +58,10 @@ events! {
         base_intensity: base_intensity, intensity: intensity
     };
     EncumbrancesCertified { report: report };
+}
+
+readers! {
+    ProofEvent for reader;
+
+    reader.holds(&report.account) => EncumbrancesCertified { report };
 }

@@ -1,6 +1,7 @@
 //! Converts the events of the topic `settlement` to proto messages.
 
 use crate::services::encode::events::events;
+use crate::services::view::event::readers;
 
 events! {
     SettlementEvent;
@@ -46,4 +47,17 @@ events! {
             What::TopupsShortened(proto::TopupsShortened { date, deadline_ms: deadline.0, document })
         };
     }
+}
+
+readers! {
+    SettlementEvent for reader;
+
+    reader.holds(account) =>
+        ObjectionRaised { date account text } ObjectionResolved { date account resolution }
+        TonnesCovered { date trade account instrument owed }
+        TonnesReturned { account instrument owed };
+    reader.holds(&notice.applicant) => AuctionAnnounced { auction notice };
+    // The proto message of this event has no field for its parties.
+    reader.is_firm() => TopupsShortened { date deadline parties document };
+    !reader.is_firm() => ReserveToppedUp { date trade };
 }

@@ -2,12 +2,11 @@
 //!
 //! The journal's index decides which events concern a reader. This file decides which of their
 //! content and postings the reader sees. A new kind of event has no content for firms and banks
-//! until it has a row in `may_read`. A new field of an event does not compile until its row names
-//! it.
+//! until it has a row in its topic's `readers!`. A new field of an event does not compile until its
+//! row names it.
 
 use registry_ledger::journal::{
-    self, CashEvent, ControlsEvent, Event, EventKind, FreezeEvent, Posting, RepoEvent,
-    SettlementEvent,
+    CashEvent, ControlsEvent, Event, EventKind, FreezeEvent, Posting, RepoEvent, SettlementEvent,
 };
 use registry_ledger::{AccountId, BankId, PledgeRef};
 use registry_proto::registry as proto;
@@ -154,208 +153,66 @@ fn repo_leg(bank: BankId, event: &Event) -> Option<What> {
     Some(shown.on_wire())
 }
 
-/// Matches an event against rows of the form `condition => Event { every field }…;`, and returns
-/// the row's condition. It returns false for an event without a row.
+/// The events of a topic that firms and banks may read in full.
+pub(in crate::services) trait Readable {
+    fn may_read(&self, reader: Audience) -> bool;
+}
+
+/// Implements [`Readable`] from rows of the form `condition => Event { every field }…;`. An event
+/// without a row is private.
 macro_rules! readers {
-    ($what:expr; $($topic:ident($events:ident) {
-        $($condition:expr => $($name:ident {$($field:ident)*})+;)+
-    })+) => {
-        #[allow(unused_variables, reason = "a row names every field that it discloses")]
-        match $what {
-            $($($(EventKind::$topic(journal::$events::$name { $($field),* }) => $condition,)+)+)+
-            _ => false,
+    ($events:ident for $reader:ident; $($condition:expr => $($name:ident {$($field:ident)*})+;)+) => {
+        impl $crate::services::view::event::Readable for registry_ledger::journal::$events {
+            #[allow(unused_variables, reason = "a row names every field that it discloses")]
+            #[allow(unreachable_patterns, reason = "a topic need not have a private event")]
+            fn may_read(&self, $reader: $crate::services::view::Audience) -> bool {
+                match self {
+                    $($(Self::$name { $($field),* } => $condition,)+)+
+                    _ => false,
+                }
+            }
         }
     };
 }
 
+pub(in crate::services) use readers;
+
+impl Audience {
+    pub(in crate::services) fn is_firm(self) -> bool {
+        matches!(self, Self::Firm(_))
+    }
+
+    pub(in crate::services) fn holds(self, account: &AccountId) -> bool {
+        self == Self::Firm(*account)
+    }
+
+    pub(in crate::services) fn is_bank(self, bank: &BankId) -> bool {
+        self == Self::Bank(*bank)
+    }
+
+    pub(in crate::services) fn is_party(self, pledge: &PledgeRef) -> bool {
+        self.holds(&pledge.pledgor) || self.is_bank(&pledge.pledgee)
+    }
+}
+
 /// Returns whether a firm or a bank may read all fields of an event that concerns it.
-#[allow(clippy::too_many_lines, reason = "a table")]
 fn may_read(reader: Audience, what: &EventKind) -> bool {
-    let is_firm = matches!(reader, Audience::Firm(_));
-    let holds = |account: &AccountId| reader == Audience::Firm(*account);
-    let is_bank = |bank: &BankId| reader == Audience::Bank(*bank);
-    let is_party = |pledge: &PledgeRef| holds(&pledge.pledgor) || is_bank(&pledge.pledgee);
-    readers! { what;
-        Cash(CashEvent) {
-            true =>
-                Deposited {} WithdrawalRequested { withdrawal } WithdrawalConfirmed { withdrawal }
-                WithdrawalRejected { withdrawal reason } FeeCharged { document }
-                WithdrawalReopened { withdrawal account bank } SuspenseAllocated { document }
-                ReserveUsed { date trade claim document } ReserveRepaid { claim }
-                TradingFeesCharged { account through fee } TradingFeesAdjusted { account amount };
-            !is_firm =>
-                BankOpened { bank name } SuspenseDeposited { reference } PaidOut { document }
-                SuspenseReturned { document } ReserveFunded { document }
-                BalanceReported { bank as_of balance } PaymentReferenced { bank reference }
-                PaymentDated { bank date account amount }
-                PaymentMatched { bank event account amount booked_reference reference bank_date }
-                InstructionConfirmed { bank date trade amount reference bank_date };
-            holds(account) || is_bank(bank) =>
-                CoverSecured { date trade account bank repay_by } SecurityReleased { account bank }
-                SecurityTaken { account bank claim document }
-                ProceedsLocked { date trade account bank instrument repay_by }
-                ProceedsUnlocked { account bank instrument };
-            holds(account) => LockedProceedsTaken { account bank instrument owed document };
-        }
-        Compliance(ComplianceEvent) {
-            true => Transferred { cause document document_sha256 };
-            is_firm =>
-                Allocated { allocation province kind document }
-                AllocationReversed { allocation reverses account pending_recall }
-                SurrenderApplied { surrender province year } SurrenderApproved { surrender }
-                SurrenderDeclined { surrender reason }
-                SurrenderReversed { surrender account year quantity is_pending }
-                SurrenderEntrusted {
-                    surrender account province year instrument quantity allocation document
-                }
-                ExcessReturned { surrender account document }
-                HelpAsked { surrender account helper province year instrument quantity }
-                HelpGiven { surrender account } HelpApproved { surrender account }
-                HelpDeclined { surrender account helper reason }
-                CarriedOver { carry_over sold_from sold_to net_sold document }
-                CarryOverLimitFixed { limit } CarryOverDeclined { application reason }
-                CarryOverApplied { application account from to quantity }
-                CarryOverProcessed { application carry_over document }
-                UnitsCancelled { cancellation beneficiary reason }
-                OffsetReceived { offset item refusal }
-                OffsetInstructed { instruction offset account part kind quantity surrender reason }
-                OffsetAnswered { instruction account is_refused answer }
-                EntitlementInherited { from to instrument given withheld }
-                RecallSecured { account };
-            holds(account) =>
-                ProvinceAssigned { account province document }
-                SectorsSet { account sectors document }
-                EmissionsRecorded { emissions account year verified report_sha256 }
-                EmissionsCorrected { emissions corrects account verified report_sha256 document }
-                OffsetApplied { surrender offset account province year quantity }
-                PendingRecallSet { account instrument quantity document }
-                DeductionOrdered { account quantity reason document }
-                DeductionWithheld { account instrument quantity remaining }
-                EntitlementCarried { account instrument given withheld due document }
-                AllocationFinalized { account instrument quantity document }
-                ComplianceNoticeIssued { account year obligation deadline document }
-                ComplianceCertificateIssued { account year obligation in_time document };
-        }
-        Controls(ControlsEvent) {
-            true => Reversed { event document } TradeReversed { date trade document };
-            is_bank(bank) => BankSecondPersonSet { bank required document };
-        }
-        Emissions(EmissionsEvent) {
-            holds(account) =>
-                InstallationsSet { account installations } MeasureRecorded { account measure }
-                InstallationsVerified { account year verified }
-                EmissionsDeclared { account year declarations };
-            holds(account) || is_bank(bank) => IntensityConsentSet { account bank until };
-        }
-        Freeze(FreezeEvent) {
-            holds(account) =>
-                Frozen { freeze target account court document stayed }
-                FreezeLifted { freeze account document stayed }
-                FreezeExpired { freeze account stayed }
-                FreezeExpirySet { freeze account expires_on document }
-                FreezeQueued { freeze account quantity amount };
-            true =>
-                FreezeAdvanced { freeze account }
-                FreezeExecuted { freeze account document document_sha256 }
-                FrozenMoneyPaid { freeze account payee document document_sha256 }
-                WithdrawalHeld { withdrawal account bank }
-                WithdrawalResumed { withdrawal account bank };
-        }
-        Holder(HolderEvent) {
-            true =>
-                AccountsLoaded { first count accounts_sha256 document }
-                ConsentSet { account bank until };
-            is_firm =>
-                HoldingMoved {} Reorganised { reorganisation from to province liable }
-                AccountClosed { account successor document };
-            holds(account) =>
-                AccountOpened { account uscc name kind } LimitsSet { account limits document }
-                AccountChanged { account uscc name former_uscc former_name document }
-                AccountRestricted { account by scope reason document }
-                RestrictionLifted { account restriction document };
-        }
-        Inclusive(InclusiveEvent) {
-            is_bank(bank) =>
-                VoucherIssued { voucher account platform bank grams amount expires_at }
-                VoucherRedeemed { voucher bank };
-        }
-        Instrument(InstrumentEvent) {
-            is_firm => Issued { document };
-        }
-        Lock(LockEvent) {
-            holds(account) || holds(house) =>
-                LockOffered { lock account house instrument quantity reference }
-                LockAccepted { lock account house } LockReleased { lock account house left }
-                LockTaken { lock account house left document }
-                LockRestored { lock account house left };
-        }
-        Pledge(PledgeEvent) {
-            holds(pledgor) || is_bank(pledgee) =>
-                PledgeProposed { pledge pledgor pledgee instrument quantity from terms expires_at };
-            is_party(pledge) =>
-                PledgeAccepted { pledge } PledgeDeclined { pledge } PledgeExpired { pledge }
-                PledgeActivated { pledge filing_reference } PledgeAdded { pledge quantity }
-                PledgeReleased { pledge quantity left document }
-                PledgeCeilingSet { pledge ceiling document } VerificationCodeIssued { pledge }
-                MarginCalled { pledge price date cure_deadline } MarginCured { pledge price date }
-                PledgeDefaulted { pledge claim evidence_sha256 } ClaimPaid { pledge amount left }
-                ClaimCorrected { pledge claim evidence_sha256 } PledgeEnforcing { pledge document }
-                PledgedSold { pledge date trade quantity left }
-                ProceedsPaid { pledge amount disposed } PledgeRestored { pledge quantity amount }
-                SubstitutionOffered { pledge substitution } SubstitutionEnded { pledge }
-                Substituted { pledge instrument quantity };
-            holds(account) || is_bank(bank) =>
-                PledgeDrafted { account bank draft } DraftAccepted { account bank pledge };
-            is_party(pledge)
-                || (awaits.follows_both_parties() && amendment.assignee.as_ref().is_some_and(is_bank)) =>
-                AmendmentProposed { pledge quantity amendment awaits };
-            is_party(pledge) || assignee.as_ref().is_some_and(is_bank) =>
-                AmendmentDeclined { pledge assignee has_expired };
-            is_party(pledge) || amendment.assignee.as_ref().is_some_and(is_bank)
-                || insurer.as_ref().is_some_and(holds) =>
-                PledgeAmended { pledge quantity amendment insurer confirmation };
-            is_party(pledge) || holds(insurer) =>
-                InsurerNamed { pledge insurer policy } InsurerRemoved { pledge insurer }
-                ClaimTakenOver { pledge insurer amount } ProceedsForwarded { pledge insurer amount };
-            holds(account) || is_bank(bank) =>
-                SearchConsentSet { account bank until } UndertakingEnded { undertaking account bank }
-                UndertakingFulfilled { undertaking account bank pledge };
-            holds(account) || is_bank(&terms.bank) => UndertakingMade { account terms };
-            holds(account) => UndertakingPostponed { undertaking account reason };
-            !is_firm => ProceedsTaken {};
-        }
-        PreTrade(PreTradeEvent) {
-            holds(account) =>
-                AllowancesReserved { date account instrument quantity } OrderNamed { account order }
-                ReservedAllowancesReleased { date account instrument quantity }
-                MoneyReserved { date account bank amount }
-                ReservedMoneyReleased { date account bank amount }
-                ProceedsExpected { date account bank amount };
-        }
-        Proof(ProofEvent) {
-            holds(&report.account) => EncumbrancesCertified { report };
-        }
-        Repo(RepoEvent) {
-            holds(&terms.seller) || holds(&terms.buyer) => RepoProposed { repo terms expires_at };
-            holds(seller) || holds(buyer) =>
-                RepoOpened { repo seller buyer } RepoDeclined { repo seller buyer reason }
-                RepoReturned { repo seller buyer } RepoReturnMissed { repo seller buyer reason }
-                RepoFailed { repo seller buyer reason } RepoExpired { repo seller buyer };
-        }
-        Roster(RosterEvent) {
-            true =>
-                PersonSuspended { identity reason } PersonReinstated { identity document }
-                ApplicationAccepted { sha256 participant identity effects document };
-        }
-        Settlement(SettlementEvent) {
-            holds(account) =>
-                ObjectionRaised { date account text } ObjectionResolved { date account resolution }
-                TonnesCovered { date trade account instrument owed }
-                TonnesReturned { account instrument owed };
-            holds(&notice.applicant) => AuctionAnnounced { auction notice };
-            // The proto message of this event has no field for its parties.
-            is_firm => TopupsShortened { date deadline parties document };
-            !is_firm => ReserveToppedUp { date trade };
-        }
+    match what {
+        EventKind::Cash(event) => event.may_read(reader),
+        EventKind::Compliance(event) => event.may_read(reader),
+        EventKind::Controls(event) => event.may_read(reader),
+        EventKind::Emissions(event) => event.may_read(reader),
+        EventKind::Freeze(event) => event.may_read(reader),
+        EventKind::Holder(event) => event.may_read(reader),
+        EventKind::Inclusive(event) => event.may_read(reader),
+        EventKind::Instrument(event) => event.may_read(reader),
+        EventKind::Lock(event) => event.may_read(reader),
+        EventKind::Pledge(event) => event.may_read(reader),
+        EventKind::PreTrade(event) => event.may_read(reader),
+        EventKind::Proof(event) => event.may_read(reader),
+        EventKind::Repo(event) => event.may_read(reader),
+        EventKind::Roster(event) => event.may_read(reader),
+        EventKind::Settlement(event) => event.may_read(reader),
+        EventKind::Cluster(_) | EventKind::Parameters(_) | EventKind::Query(_) => false,
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! This module signs the vectors, runs `verify` on them, and compares its verdicts and displayed
 //! facts with `client/browser/verifier/tests/vectors.json`. The browser tests compare the page with the
-//! same file. `WRITE_VECTORS=1 make test ARGS=vectors` rewrites the file.
+//! same file. `make generate` rewrites the file.
 
 use std::path::PathBuf;
 
@@ -574,7 +574,7 @@ fn verify_gives_the_results_that_the_vectors_record() {
         std::fs::write(&path, &made).expect("writable");
     }
     let recorded = std::fs::read_to_string(&path).expect("the vectors").replace("\r\n", "\n");
-    assert!(recorded == made, "{} is out of date: run with WRITE_VECTORS=1", path.display());
+    assert!(recorded == made, "{} is out of date: run `make generate`", path.display());
 }
 
 /// Only the verifier page reads a printed page, because it can warn that the tables are unsigned.

@@ -1,5 +1,5 @@
 //! Generates the table in `docs/market/outflows.md` and its translation. After a change, run
-//! `WRITE_PAGES=1 make test-rules ARGS=outflow`.
+//! `make generate`.
 
 use std::fs;
 use std::path::Path;
