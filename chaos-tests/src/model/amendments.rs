@@ -276,6 +276,9 @@ impl Model {
         match of.early_default {
             None if is_empty => return refuse(Reason::FieldMissing, "principal_yuan"),
             Some(_) if !is_empty => return refuse(Reason::Malformed, "claim_yuan"),
+            Some((claim, _)) if (1..terms.principal.0).contains(&claim.0) => {
+                return refuse(Reason::OutOfRange, "claim_yuan");
+            }
             Some((claim, _)) => return self.check_claim(contract, claim),
             None => {}
         }

@@ -208,7 +208,7 @@ topic! { pledges:
     a_pledge_is_found_by_its_filing_reference
     a_pledge_is_recognised_from_offer_to_release
     a_province_gives_no_collateral
-    a_request_for_an_early_default_outlasts_a_reversal
+    a_reversal_waits_for_an_early_default
     a_reversed_agreed_sale_restores_a_secured_debt
     a_slip_frees_no_collateral
     a_wrong_offer_changes_nothing

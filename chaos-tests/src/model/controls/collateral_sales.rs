@@ -50,6 +50,7 @@ impl Model {
             self.controls.ceilings.get(&sale.pledge).is_some_and(|it| debt > it.0.into());
         if sale.removed.is_some()
             && (is_unsecured
+                || contract.loan.pending.iter().any(|it| it.amendment.early_default.is_some())
                 || contract.claim > 0
                 || contract.pledgee != bank
                 || contract.instrument != instrument)
@@ -91,8 +92,7 @@ impl Model {
             contract.agreed_tonnes = contract.tonnes.min(contract.agreed_tonnes + removed);
             contract.state =
                 if contract.recognised() { contract.state } else { PledgeState::Active };
-            contract.loan.pending.take_if(|it| it.amendment.early_default.is_none());
-            contract.loan.before_repayment = None;
+            (contract.loan.pending, contract.loan.before_repayment) = (None, None);
             let shares = &mut contract.loan.sale_proceeds;
             let last = (0..shares.len()).rfind(|place| i128::from(shares[*place].0) == sale.share);
             shares.remove(last.expect("the sale was noted"));

@@ -109,7 +109,10 @@ impl Workload {
                 5 => of.warning_price = Some(Price(self.rng.between(close / 2, close + 1))),
                 6 => of.disposal_price = Some(Price(self.rng.between(0, 1) * close / 2)),
                 7 | 8 => of.assignee = Some(self.some_bank(model)?),
-                9 => of.early_default = Some((Fen(self.rng.between(1, debt)), self.hash())),
+                9 => {
+                    let claim = self.rng.between(1, debt).saturating_mul(8).min(debt);
+                    of.early_default = Some((Fen(claim), self.hash()));
+                }
                 _ => {
                     let quantity = Quantity(fits(contract.tonnes) / self.rng.between(1, 2));
                     of.sale = Some(AgreedSale {

@@ -184,6 +184,7 @@ impl Auditor {
         let is_valid = (1..=of.ceiling_fen.or(ceiling_fen).unwrap_or(terms.principal_fen))
             .contains(&debt_fen)
             && warning_fen > 0
+            && of.early_default.is_none_or(|(claim_fen, _)| claim_fen >= debt_fen)
             && (0..=warning_fen)
                 .contains(&of.disposal_price_fen.unwrap_or(terms.disposal_price_fen))
             && of.maturity.is_none_or(|it| it.days() > today)

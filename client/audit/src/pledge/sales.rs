@@ -63,6 +63,8 @@ impl Pledges {
             "whether the loan is unchanged since its agreed sale",
             is_same_loan || !self.agreed_sales.contains_key(&trade),
         )?;
+        let is_contested = self.get(pledge)?.awaits_early_default();
+        holds("whether no early default is pending during the reversal", !is_contested)?;
         self.current_sale = Some(trade);
         let is_taken_over = self.claim_holder(pledge) != sale.insurer;
         same(label!("whether the claim of pledge {pledge} was taken over"), false, is_taken_over)?;

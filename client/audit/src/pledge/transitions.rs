@@ -1,7 +1,5 @@
 //! Audits the state transitions of a pledge, and the party that causes each transition.
 
-use std::cmp::Ordering;
-
 use super::prices::{at_watched_price, margin};
 use super::{
     Pledges, RUNNING, Stage, check_not_stayed, holds, is_party, is_undertaken_offer, moved,
@@ -37,11 +35,7 @@ impl Pledges {
             let pledge = self.get_mut(parties.pledge)?;
             pledge.version = pledge.version.saturating_add(1);
             let has_ended = !RUNNING.contains(&pledge.stage) || pledge.instrument != instrument;
-            let is_outdated = match pledge.terms.principal_fen.cmp(&principal_fen) {
-                Ordering::Greater => !pledge.awaits_early_default(),
-                Ordering::Equal => pledge.tonnes < tonnes,
-                Ordering::Less => true,
-            };
+            let is_outdated = pledge.tonnes < tonnes || pledge.terms.principal_fen != principal_fen;
             pledge.amendments.sale.take_if(|(left, ..)| has_ended || *left == 0);
             pledge.amendments.pending.take_if(|_| has_ended || is_outdated);
         }

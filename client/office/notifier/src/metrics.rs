@@ -39,7 +39,7 @@ impl Health {
             ("registry_notifier_read_timestamp_seconds", self.read_at_ms / 1_000),
             ("registry_notifier_unreadable_inboxes", i64::try_from(self.unreadable)?),
         ] {
-            let help = r"See docs/operation/notifications.md.";
+            let help = r"Health of the notifier.";
             register_int_gauge_with_registry!(name, help, registry)?.set(value);
         }
         let text = TextEncoder.encode_to_string(&registry.gather())?;

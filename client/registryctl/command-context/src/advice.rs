@@ -34,6 +34,10 @@ pub(crate) const RESUME_IMPORT: &str = "run the same import again, which books o
 pub(crate) const RESUME_FILE: &str = "run the same command again: it continues where it stopped, \
      and never proposes or applies a file twice";
 
+/// The advice for a refused trade whose time is not on the given date.
+pub const TRADE_OF_ANOTHER_DAY: &str = "give the trade's own date with --date, and never change its \
+     time to fit another day, because that day would book it again";
+
 /// Returns the advice for a message whose reason code also has other causes.
 fn for_message(id: &str) -> Option<&'static str> {
     Some(match id {
@@ -58,6 +62,15 @@ fn for_message(id: &str) -> Option<&'static str> {
         }
         "pledge.no_consent_to_withdraw" => "find the bank with `search-consent list`",
         "pledge.early_default_pending" => "wait until the registry has decided the request",
+        "pledge.reversal_during_early_default" => {
+            "have the lender withdraw its request with `pledge decline-amendment`, approve the reversal again, and let the lender claim the restored debt; a confirmed default makes the sale final"
+        }
+        "settlement.outside_trading_hours" => {
+            "the trade breaks a market rule; the exchange must correct it"
+        }
+        "pledge.claim_below_debt" => {
+            "claim at least the debt; `pledge show` explains it, including any reversed sale whose proceeds your bank has returned"
+        }
         "pledge.certificate_private" => "ask the firm or its lender for the certificate",
         "pledge.pledge_private" => {
             "ask the firm for its consent with `search-consent give`; a code from `pledge code` works only with `pledge verify --code`"
@@ -296,9 +309,10 @@ pub(crate) fn for_reason(
         }
         "TRADE_CONFLICT" => "trade numbers are unique per day; check the file",
         "TRADE_DUPLICATE" => "do not renumber this trade: it was already sent, or is listed twice",
-        "TICK" | "PRICE_LIMIT" | "TRADE_SIZE" | "SELF_TRADE" | "TRADE_TIME" => {
+        "TICK" | "PRICE_LIMIT" | "TRADE_SIZE" | "SELF_TRADE" => {
             "the trade breaks a market rule; the exchange must correct it"
         }
+        "TRADE_TIME" => TRADE_OF_ANOTHER_DAY,
         "MANIFEST_MISMATCH" => {
             "compare the file with the accepted trades: `day trades`; trades that were settled \
              immediately are not part of the manifest"
@@ -350,7 +364,7 @@ pub(crate) fn for_reason(
              --stale-ok, and list the nodes of both cities in --endpoints"
         }
         "UNKNOWN_PLEDGE" | "PLEDGE_NOT_ACTIVE" if asked.task == Task::SettleTrade => {
-            "ask the lender for the pledge's number, and whether the registry has approved its enforcement"
+            "the pledge may have ended; ask the lender for its number, and whether a sale is agreed or its enforcement is approved"
         }
         "UNKNOWN_PLEDGE" => "list the pledges: `pledge list`",
         "COVER_BELOW_CONTRACT" => {

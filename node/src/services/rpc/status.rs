@@ -197,6 +197,10 @@ pub(in crate::services) fn visible(rejection: &Rejection) -> (Reason, Message) {
         return (Reason::PledgeNotActive, messages::pledge_not_for_sale());
     }
     let message = match (rejection.reason, &*rejection.field) {
+        // This message names no party, and only the pledge's own firm gets it.
+        _ if rejection.message.id() == Some("pledge.early_default_pending") => {
+            rejection.message.clone()
+        }
         (Reason::NotCounterparty, "pledge_id") => messages::pledge_step_of_other_party(),
         (Reason::NotMaker, _) => messages::proposal_of_other_user(),
         (Reason::GoodsShort, "repo_id") => messages::repo_allowances_short(),

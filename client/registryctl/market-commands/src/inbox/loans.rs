@@ -73,7 +73,7 @@ pub(super) fn amendment(pledge: &Pledge, role: Role) -> Option<Item> {
     ];
     let item =
         item.with_details(now.into_iter().flatten()).with_details(loan_view::changes(pending));
-    let item = item.with_details(loan_view::low_claim(pledge).into_iter().chain(next));
+    let item = item.with_details(next);
     let agree = if party == LoanParty::Officers { "confirm-amendment" } else { "accept-amendment" };
     let may_decline = party != LoanParty::Firm || pending.claim_yuan.is_empty();
     let verbs = [(agree, party == awaits), ("decline-amendment", may_decline)];

@@ -200,8 +200,7 @@ async fn amended(global: &Global, reply: &PledgeReply) -> Page {
     let found = current(global, step.pledge_id).await;
     let Some(pledge) = found.pledge.filter(|it| it.version == step.version) else { return page };
     let page = page.with_headline(loan_view::next_step(&pledge).to_owned());
-    let page = page.one_more(loan_view::debt(found.value.as_ref()));
-    loan_view::low_claim(&pledge).into_iter().fold(page, Page::note)
+    page.one_more(loan_view::debt(found.value.as_ref()))
 }
 
 /// Reads a pledge. The response is empty if the read fails.

@@ -11,8 +11,6 @@ use registry_presentation::sentence;
 use registry_presentation::views::message::columns;
 use registry_presentation::words::{grouped, moment};
 
-use crate::controls::effect::is_low_claim;
-
 pub(super) fn debt(value: Option<&PledgeValue>) -> Record {
     Record::default().with("debt_yuan", value.map_or("", |it| &it.debt_yuan))
 }
@@ -65,14 +63,6 @@ pub(crate) fn court_freeze(pledge: &Pledge) -> Option<String> {
     (pledge.court_stays > 0).then(|| "a court has frozen the collateral".to_owned())
 }
 
-/// Warns if a pending early default has a claim that is probably mistyped.
-pub(crate) fn low_claim(pledge: &Pledge) -> Option<String> {
-    let (claim, debt) =
-        (&pledge.amendment.as_ref()?.claim_yuan, &pledge.terms.as_ref()?.principal_yuan);
-    (!claim.is_empty() && is_low_claim(claim, debt))
-        .then(|| "the claim is less than a tenth of the debt, so it may be mistyped".to_owned())
-}
-
 /// Returns the step that the latest change of a pledge leaves to be done.
 pub(crate) fn next_step(pledge: &Pledge) -> &'static str {
     match pledge.amendment_awaits() {
@@ -95,7 +85,7 @@ pub(super) fn notes(pledge: &Pledge, value: Option<&PledgeValue>) -> Vec<String>
     if let Some(pending) = &pledge.amendment {
         let (document, time) = (&pending.document, moment(pledge.amendment_expires_at_ms));
         notes.push(sentence!("an amendment is pending until {time} ({document})"));
-        notes.extend(changes(pending).into_iter().chain(low_claim(pledge)));
+        notes.extend(changes(pending));
         notes.push(next_step(pledge).to_owned());
     }
     notes.extend(agreed_sale(pledge));

@@ -107,7 +107,7 @@ fn table(language: usize) -> String {
 #[test]
 fn the_documented_table_is_the_gates_table() {
     for (language, page) in PAGES.iter().enumerate() {
-        let path = Path::new("../../..").join(page);
+        let path = Path::new("../..").join(page);
         let text = fs::read_to_string(&path).unwrap();
         let documented = text.split("\n\n").find(|block| block.starts_with('|')).unwrap();
         if std::env::var_os("WRITE_PAGES").is_some() {

@@ -281,7 +281,7 @@ impl Ledger {
                     messages::default_with_terms(),
                 ));
             }
-            (Some((claim, _)), false) => return self.check_claim(pledge, claim),
+            (Some((claim, _)), false) => return self.check_early_claim(pledge, claim),
             (None, true) => {}
         }
         self.check_amended_debt(pledge, of)?;
@@ -309,6 +309,16 @@ impl Ledger {
         }) {
             let message = messages::invalid_agreed_sale(pledge.quantity.0);
             return Err(Rejection::new(Reason::OutOfRange, "sale_tco2e", message));
+        }
+        Ok(())
+    }
+
+    /// Rejects a claim below the debt, because paying it would free all the collateral.
+    fn check_early_claim(&self, pledge: &Pledge, claim: Fen) -> Result<(), Rejection> {
+        self.check_claim(pledge, claim)?;
+        if claim < pledge.terms.principal {
+            let message = messages::claim_below_debt(claim, pledge.terms.principal);
+            return Err(Rejection::new(Reason::OutOfRange, "claim_yuan", message));
         }
         Ok(())
     }

@@ -194,6 +194,11 @@ crate::messages! {
     loan_changed_since_sale(pledge: Integer) =
         "pledge {pledge} has another lender, other collateral or a default since this sale, so the \
          sale is final";
+    reversal_during_early_default(pledge: Integer) =
+        "the lender has asked for an early default of pledge {pledge}, with a claim for the debt \
+         before this reversal";
+    claim_below_debt(claim: Yuan, debt: Yuan) =
+        "the claim of {claim} yuan is below the outstanding debt of {debt} yuan";
     unknown_draft(bank: Integer, draft: Integer) =
         "bank {bank} has no open draft {draft} for this firm; it was accepted or replaced, or has \
          expired";

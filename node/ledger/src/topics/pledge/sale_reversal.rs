@@ -50,6 +50,11 @@ impl Ledger {
             let message = messages::loan_changed_since_sale(sale.pledge.0);
             return Err(Rejection::new(Reason::NotReversible, TRADE, message));
         }
+        // The higher debt would end the request without the lender's consent.
+        if pledge.awaits_early_default() {
+            let message = messages::reversal_during_early_default(sale.pledge.0);
+            return Err(Rejection::new(Reason::NotReversible, TRADE, message));
+        }
         let debt = pledge.debt().0.saturating_add(share.0);
         if was_agreed && self.pledge_ceiling(sale.pledge).is_some_and(|it| it.0 < debt) {
             let message = messages::restored_debt_unsecured(sale.pledge.0);

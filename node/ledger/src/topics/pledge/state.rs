@@ -392,8 +392,7 @@ impl Ledger {
     }
 
     /// Changes an existing pledge and increments its version. A pending amendment ends if the parties
-    /// agreed to it for another debt or for more collateral. A higher debt leaves the cause of an early
-    /// default in place, so that request stays.
+    /// agreed to it for another debt or for more collateral.
     pub(super) fn change_pledge(&mut self, id: PledgeId, change: impl FnOnce(&mut Pledge)) {
         self.change(record::Pledge(id), |pledge| {
             let (instrument, quantity, principal) =
@@ -401,10 +400,7 @@ impl Ledger {
             change(pledge);
             if !RUNNING.contains(&pledge.state) || pledge.instrument != instrument {
                 (pledge.loan.pending, pledge.loan.sale) = (None, None);
-            } else if pledge.quantity < quantity
-                || pledge.terms.principal < principal
-                || (pledge.terms.principal > principal && !pledge.awaits_early_default())
-            {
+            } else if pledge.quantity < quantity || pledge.terms.principal != principal {
                 pledge.loan.pending = None;
             }
             pledge.version = pledge.version.saturating_add(1);

@@ -42,6 +42,7 @@ impl EffectLookup<'_> {
                 "the approval will be rejected, because pledge {pledge_id} has no pending amendment"
             )]);
         };
+        let finality = (!pending.claim_yuan.is_empty()).then(|| "after a default, an earlier agreed sale can no longer be reversed, so decide any such reversal first".to_owned());
         let document = vec![sentence!("the pending amendment cites: {}", pending.document)];
         Ok([
             self.security(pledge_id).await?,
@@ -49,7 +50,7 @@ impl EffectLookup<'_> {
             risks.iter().flat_map(loan_view::risks).collect(),
             document,
             loan_view::changes(pending),
-            Vec::from_iter(loan_view::low_claim(&pledge)),
+            Vec::from_iter(finality),
         ]
         .concat())
     }

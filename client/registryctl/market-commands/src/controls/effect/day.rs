@@ -66,7 +66,7 @@ impl EffectLookup<'_> {
         if let Some(pledge) = sold_pledge(&self.reads, &order.date, order.trade_number).await? {
             effects.push(sentence!(
                 "the trade sold collateral of pledge {pledge}, so the lender returns its share, the \
-                 pledge and its debt are restored, and a pending change of its terms ends"
+                 pledge and its debt are restored, and any pending change of its terms ends"
             ));
         }
         Ok(effects)

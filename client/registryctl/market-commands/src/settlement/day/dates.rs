@@ -14,7 +14,7 @@ use crate::row::place_of_trade;
 
 /// Returns the row and time of the first trade that was not made on `date`. Also returns `None` for
 /// an invalid date, which the registry rejects.
-pub(super) fn of_another_day(trades: &[Trade], date: &str) -> Option<(usize, String)> {
+pub(crate) fn of_another_day(trades: &[Trade], date: &str) -> Option<(usize, String)> {
     let date = Date::parse(date, format_description!("[year]-[month]-[day]")).ok()?;
     let is_other = |trade: &Trade| beijing(trade.traded_at_ms).is_none_or(|at| at.date() != date);
     let row = trades.iter().position(is_other)?;

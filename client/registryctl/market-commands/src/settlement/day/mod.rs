@@ -2,7 +2,7 @@
 
 mod compare;
 mod confirm;
-mod dates;
+pub(crate) mod dates;
 mod deliver;
 mod differences;
 mod held;
