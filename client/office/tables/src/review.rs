@@ -41,7 +41,7 @@ pub(crate) enum Source {
     Footer,
     /// A text box or a printed page header. It may be a title or a remark.
     TextBox,
-    /// A cell of an unknown column, or a comment.
+    /// A comment on a cell.
     Remark,
     /// A row of totals.
     Total,
@@ -261,6 +261,18 @@ impl Review {
             self.doubts.push(Doubt { concern, place });
         } else {
             self.omitted += 1;
+        }
+    }
+
+    /// Adds another value to the doubt about the column whose first value is at `first`.
+    fn quote_further(&mut self, first: &Place, value: &str) {
+        let is_it = |doubt: &&mut Doubt| {
+            (doubt.concern, doubt.place.line, &doubt.place.heading)
+                == (Concern::Column, first.line, &first.heading)
+        };
+        let doubt = self.doubts.iter_mut().find(is_it);
+        if let Some(found) = doubt.and_then(|doubt| doubt.place.found.as_mut()) {
+            found.extend([" | ", &shortened(value)]);
         }
     }
 

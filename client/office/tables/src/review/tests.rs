@@ -301,17 +301,19 @@ fn column_numbers_sections_and_notices_are_not_rows() {
 }
 
 #[test]
-fn confirming_a_column_lists_it_and_its_doubtful_remarks() {
-    let file = "代码,配额量,状态\nA1,5,正常\nA2,6,作废\n".as_bytes();
+fn confirming_a_column_lists_its_different_values() {
+    let file = "代码,配额量,状态\nA1,5,正常\nA3,7,正常\nA2,6,先放一放\n".as_bytes();
     let message = table(file).expect_err("a doubt").in_full();
     assert!(message.starts_with("line 2, column 状态: this column is not read"), "{message}");
     let table = read_with(file, COLUMNS, Options { confirmed: true, ..OPTIONS }, values);
     let table = table.expect("a table");
-    assert_eq!(table.rows, ["5", "6"]);
-    let [_, Note::Confirmed(column), Note::Confirmed(remark)] = &table.notes[..] else {
-        panic!("{:?}", table.notes)
-    };
-    assert_eq!((column.concern, remark.concern), (Concern::Column, Concern::Remark));
+    assert_eq!(table.rows, ["5", "7", "6"]);
+    let [_, Note::Confirmed(column)] = &table.notes[..] else { panic!("{:?}", table.notes) };
+    assert_eq!(column.concern, Concern::Column);
+    assert_eq!(column.place.found.as_deref(), Some("正常 | 先放一放"));
+    let rows: String = (1..=9).map(|it| format!("A{it},5,{it}\n")).collect();
+    let message = self::table(format!("代码,配额量,系数\n{rows}")).expect_err("a doubt").in_full();
+    assert!(message.contains("1 | 2 | 3 | 4 | 5 | 6 | …"), "{message}");
 }
 
 #[test]
@@ -389,15 +391,13 @@ fn per_cent_cells_and_visible_marks_are_accounted_for() {
 
 #[test]
 fn a_workbooks_remarks_are_classified_only_up_to_a_limit() {
-    let (mut book, long) = (Workbook::new(), "文".repeat(32_000));
-    let sheet = book.add_worksheet();
-    sheet.write_row(0, 0, ["代码", "配额量", "备注"]).expect("a row");
-    let remarks = ["first"].into_iter().chain([&*long; 350]).chain(["last"]);
-    for (row, remark) in (1..).zip(remarks) {
-        sheet.write_row(row, 0, ["A1", "5", remark]).expect("a row");
-    }
-    let file = book.save_to_buffer().expect("a workbook");
+    let long = format!("注：{}", "文".repeat(32_000));
+    let remarks = ["注：首"].into_iter().chain([&*long; 350]).chain(["注：末"]);
+    let file = workbook(&[&["代码", "配额量"], &["A1", "5"]], |sheet| {
+        sheet.write_column(2, 0, remarks).expect("a column");
+    });
     let table = read_with(&*file, COLUMNS, Options { confirmed: true, ..OPTIONS }, values);
-    // The 350 long remarks and the last remark are doubts, of which 50 are listed.
-    assert_eq!(table.expect("a table").notes.last(), Some(&Note::Omitted { count: 301 }));
+    // The 350 long remarks and the last remark are doubts, and all 352 remarks are noted. Of each
+    // kind, 50 are listed.
+    assert_eq!(table.expect("a table").notes.last(), Some(&Note::Omitted { count: 301 + 302 }));
 }

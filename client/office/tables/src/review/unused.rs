@@ -3,9 +3,9 @@
 //! Such a column is understood, or the user has declared it harmless, or its first value stops the
 //! import. The words of a heading never make a column harmless.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
-use super::{Review, Source};
+use super::Review;
 use crate::cells::Record;
 use crate::characters::{key, typed};
 use crate::column::Holds;
@@ -17,9 +17,8 @@ use crate::scales::Scales;
 use crate::units::{self, Unit, folded};
 use crate::{moments, words};
 
-/// Harmless texts are remembered, so that each is classified only once. A text is added while its
-/// length times the number of texts is below this limit, which leaves room for every firm's name.
-const MEMORY_LIMIT: usize = 4 << 20;
+/// The number of an unknown column's different values that its doubt quotes.
+const QUOTED_VALUES: usize = 6;
 /// Headings of a column that states each row's year.
 const YEAR_HEADINGS: &[&str] =
     &["年度", "年份", "配额年度", "履约年度", "所属年度", "排放年度", "year", "vintage"];
@@ -39,7 +38,8 @@ enum Kind {
 pub(crate) struct UnusedCells {
     /// The place and the kind of each column that is not declared harmless.
     columns: Vec<(usize, Kind)>,
-    harmless: HashSet<String>,
+    /// The quoted values of each unknown column, by the column's place.
+    quoted: BTreeMap<usize, Vec<String>>,
     /// The cells with which the last row stated units, and the scales that they give.
     last_units: Option<(Vec<String>, Scales)>,
     /// The first value that is not understood in each column, by the column's place.
@@ -52,7 +52,7 @@ impl UnusedCells {
         let unused = headings.filter(|(place, _)| !head.header.places.contains(place));
         let columns =
             unused.filter_map(|(place, name)| Some((place, kind(head, place, name)?))).collect();
-        Self { columns, harmless: HashSet::new(), last_units: None, unknown: BTreeMap::new() }
+        Self { columns, quoted: BTreeMap::new(), last_units: None, unknown: BTreeMap::new() }
     }
 
     /// Returns a row's scales if the row states units of its own.
@@ -102,24 +102,20 @@ impl UnusedCells {
                 }
                 _ => {}
             }
-            let is_first = !self.unknown.contains_key(&place);
-            if is_first {
-                self.unknown.insert(place, located());
-            }
+            let first = self.unknown.entry(place).or_insert_with(located);
             // The caller refuses an export with an unknown column, which cannot be confirmed.
             if head.dialect.is_some() || head.options.skips_unknown_columns {
                 continue;
             }
-            if is_first {
-                review.doubt(Concern::Column, located());
-            }
-            // The person who confirms a column should also see a remark such as 作废 far down in it.
-            if !is_plain(cell)
-                && !self.harmless.contains(cell)
-                && review.examine(head, Source::Remark, cell, located())?
-                && self.harmless.len() * (cell.len() + size_of::<String>()) < MEMORY_LIMIT
-            {
-                self.harmless.insert(cell.to_owned());
+            // The person who confirms a column of 正常 must also see the one 作废 far down in it.
+            let quoted = self.quoted.entry(place).or_default();
+            if quoted.len() <= QUOTED_VALUES && !quoted.iter().any(|it| it == cell) {
+                quoted.push(cell.to_owned());
+                match quoted.len() {
+                    1 => review.doubt(Concern::Column, first.clone()),
+                    ..=QUOTED_VALUES => review.quote_further(first, cell),
+                    _ => review.quote_further(first, "…"),
+                }
             }
         }
         Ok(())
@@ -138,12 +134,6 @@ fn cells<'r>(
         let cell = record.formula(place).unwrap_or_else(|| record.cell(place).trim());
         (!cell.is_empty()).then_some((place, kind, cell))
     })
-}
-
-/// Returns whether a cell is a number, a date or a code, as most cells of a large file are.
-fn is_plain(cell: &str) -> bool {
-    let is_prose = cell.contains(' ') && cell.contains(|c: char| c.is_ascii_alphabetic());
-    cell.is_ascii() && cell.contains(|c: char| c.is_ascii_digit()) && !is_prose
 }
 
 /// Returns whether a cell without a heading is a unit, as opposed to a letter or to 1000吨.
