@@ -84,8 +84,10 @@ impl Model {
         let amendment = match step {
             AmendmentStep::Accept => return self.accept_amendment(party, id, version, None),
             AmendmentStep::Propose(amendment) => {
-                let tenfold = amendment.principal.map_or(0, |it| i128::from(it.0) * 10);
-                if (1..contract.terms.principal.0.into()).contains(&tenfold) {
+                let doubled = amendment.principal.map_or(0, |it| i128::from(it.0) * 2);
+                if party != LoanParty::Firm
+                    && (1..contract.terms.principal.0.into()).contains(&doubled)
+                {
                     return refuse(Reason::OutOfRange, "amendment.principal_yuan");
                 }
                 Amendment::clone(amendment)

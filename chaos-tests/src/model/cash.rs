@@ -42,6 +42,7 @@ pub(super) struct CashBook {
     withdrawals: Vec<(OpenWithdrawal, Fate)>,
     pub(super) claims: Vec<(AccountId, BankId, i128)>,
     reports: Vec<(BankId, ReportedBalance)>,
+    pub(super) settlement_accounts: BTreeMap<BankId, String>,
 }
 
 impl Model {

@@ -5,6 +5,12 @@ use registry_ledger::{Fen, PledgeId, PledgeState, Reason};
 use super::pledges::{Contract, only, only_pledgor, pledgee_of};
 use super::{Model, Outcome, Planted, Refused, refuse};
 
+impl Contract {
+    pub(super) fn has_doubtful_claim(&self) -> bool {
+        self.state == PledgeState::Defaulted && self.claim < self.terms.principal.0.into()
+    }
+}
+
 impl Model {
     pub(super) fn pay_claim(
         &mut self,
@@ -35,8 +41,7 @@ impl Model {
     }
 
     pub(super) fn refuse_low_claim(&self, contract: &Contract) -> Result<(), Refused> {
-        let is_plausible = 10 * contract.claim >= i128::from(contract.terms.principal.0);
-        if is_plausible || contract.state == PledgeState::Enforcing {
+        if !contract.has_doubtful_claim() {
             return Ok(());
         }
         refuse(Reason::PledgeNotActive, "pledge_id")
@@ -64,6 +69,7 @@ impl Model {
         }
         let contract = self.change(id);
         (contract.state, contract.claim) = (PledgeState::Defaulted, claim);
+        contract.loan.claim_version = contract.version;
         self.step(id)
     }
 }

@@ -383,6 +383,9 @@ impl Model {
             }
             Command::ConfirmInstruction(confirmation) => self.confirm_instruction(confirmation),
             Command::MatchPayment(of) => self.match_payment(of),
+            Command::SetSettlementAccount { bank, account } => {
+                self.set_settlement_account(*bank, account)
+            }
             Command::ConfirmClearing { date, clearing_sha256 } => {
                 self.confirm_clearing(*date, *clearing_sha256)
             }

@@ -8,7 +8,7 @@ use registry_ledger::{
 use super::calendar::{beijing_day, day_number};
 use super::compare::{Difference, same};
 use super::positions::fits;
-use super::{Model, Outcome, Planted, refuse};
+use super::{Model, Outcome, Planted, check_text, refuse};
 
 /// A payment, and what became of its money in suspense.
 #[derive(Clone, Debug)]
@@ -40,6 +40,17 @@ impl Paid {
 }
 
 impl Model {
+    pub(super) fn set_settlement_account(&mut self, bank: BankId, account: &str) -> Outcome {
+        self.check_bank(bank)?;
+        check_text(account, 200, "bank_account")?;
+        if !account.chars().any(|it| it.is_ascii_digit()) {
+            return refuse(Reason::BadCharacter, "bank_account");
+        }
+        let number = account.chars().filter(|it| it.is_alphanumeric() || *it == '*');
+        self.cash.settlement_accounts.insert(bank, number.collect::<String>().to_uppercase());
+        Ok(Receipt::Done)
+    }
+
     /// A booking under the bank's reference, which counts since the fifth version.
     pub(super) fn pay(
         &mut self,
@@ -157,6 +168,10 @@ impl Model {
 
 /// Every payment as it was booked.
 pub(super) fn compare_payments(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
+    for (bank, account) in &model.cash.settlement_accounts {
+        let what = || format!("settlement account of bank {}", bank.0);
+        same(what, &account.as_str(), &ledger.settlement_account(*bank))?;
+    }
     for paid in &model.payments {
         let booked_as = match paid.waits() {
             Some(waits) => BookedAs::Suspense { left: Fen(fits(waits)) },

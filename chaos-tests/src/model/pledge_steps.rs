@@ -92,7 +92,9 @@ impl Model {
                 return refuse(Reason::PriceStale, "pledge_id");
             };
             let mut terms = contract.terms.clone();
-            if !RUNNING.contains(&contract.state) {
+            if contract.has_doubtful_claim() {
+                terms.principal.0 -= fits(contract.brought.iter().sum());
+            } else if !RUNNING.contains(&contract.state) {
                 terms.principal = Fen(fits(contract.due()));
             }
             if !covered(&terms, contract.tonnes - tonnes, close) {
@@ -279,6 +281,9 @@ impl Model {
     }
 
     pub(super) fn enforce(&mut self, id: PledgeId, version: u32, document: &str) -> Outcome {
+        if version < self.contract(id)?.loan.claim_version {
+            return refuse(Reason::StaleVersion, "version");
+        }
         let contract = self.seen_before(id, version, &[PledgeState::Defaulted])?;
         self.refuse_stay(contract)?;
         check_text(document, 200, "document")?;

@@ -99,6 +99,7 @@ topic! { corrections:
     a_reversal_repays_the_reserve
     a_reversed_allocation_returns_to_the_province
     a_reversed_fee_is_charged_again
+    a_reversed_sale_confirms_no_low_claim
     a_reversed_sale_restores_the_pledge
     a_reversed_surrender_is_owed_again
     a_reversed_taking_restores_the_lock

@@ -95,6 +95,7 @@ const LINES: &[&str] = &[
     "account move --account 1 --instrument CEA-2020 --from registered --quantity 5",
     "account move --account 1 --instrument CEA-2020 --from trading --quantity -5",
     "bank open --bank 102 --name ICBC",
+    "bank set-account --bank 102 --bank-account 3100010002",
     "bank second-person --set on --document policy",
     "bank list",
     "bank import a.csv b.xml --bank 102 --skip R1 --accept-gap --dry-run",

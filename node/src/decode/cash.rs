@@ -29,6 +29,15 @@ pub(crate) fn open_bank(message: &OpenBankRequest) -> Result<Command, Rejection>
     Ok(Command::OpenBank { bank, name: fields::text(&message.name, "name", fields::LINE_BYTES)? })
 }
 
+pub(crate) fn set_settlement_account(
+    message: &registry::SetSettlementAccountRequest,
+) -> Result<Command, Rejection> {
+    Ok(Command::SetSettlementAccount {
+        bank: fields::bank(message.bank_id, "bank_id")?,
+        account: fields::line(&message.bank_account, "bank_account")?,
+    })
+}
+
 pub(crate) fn deposit(message: &DepositRequest) -> Result<Command, Rejection> {
     let amount = positive(&message.amount_yuan)?;
     #[cfg(feature = "planted")]

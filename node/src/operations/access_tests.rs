@@ -151,6 +151,7 @@ fn separation_of_duties() {
             "ReportBalance",
             "ConfirmInstruction",
             "MatchPayment",
+            "SetSettlementAccount",
             "AcceptPledge",
             "DeclinePledge",
             "ReleasePledge",

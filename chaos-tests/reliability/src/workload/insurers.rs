@@ -38,6 +38,8 @@ fn terms(desk: &Desk, close: &Close) -> anyhow::Result<ProposePledgeRequest> {
     let mut offered = offer(INSURED, bank_of(INSURER), TONNES, close);
     let terms = offered.terms.as_mut().context("an offer's terms")?;
     terms.warning_price_yuan.clone_from(&terms.reference_price_yuan);
+    // A lower claim than the debt would wait for officers.
+    CLAIM_YUAN.clone_into(&mut terms.principal_yuan);
     terms.maturity_date = desk.date_after(2)?;
     Ok(offered)
 }

@@ -101,7 +101,9 @@ impl Model {
         if contract.state == PledgeState::Released {
             contract.claim = contract.brought.iter().sum();
         }
-        contract.state = PledgeState::Enforcing;
+        if !contract.has_doubtful_claim() {
+            contract.state = PledgeState::Enforcing;
+        }
         contract.brought.push(-sale.share);
         self.note("reversed trade: sale of collateral");
     }

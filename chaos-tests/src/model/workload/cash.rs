@@ -44,6 +44,10 @@ impl Workload {
             }
             84..92 => self.repay(model)?,
             92..95 => return self.match_payment(model),
+            95 => {
+                let account = *self.rng.pick(&["3100 0100-02", "cn6222", "none"])?;
+                Command::SetSettlementAccount { bank, account: account.to_owned() }
+            }
             _ => return self.report(model, bank),
         };
         Some((officer, self.of_payment(model, command)))

@@ -2,7 +2,7 @@
 
 use super::{Auditor, without_check};
 use crate::cluster::AUTOMATIC_DAYS;
-use crate::controls::actors::by_role;
+use crate::controls::actors::{bank_of, by_role};
 use crate::finding::{CheckResult, same};
 use crate::journal::event::{Event, EventKind};
 
@@ -36,6 +36,12 @@ impl Auditor {
             }
             EventKind::PaymentDated { bank, date, amount_fen, .. } => {
                 self.controls.balances.backdate(event, *bank, *date, *amount_fen)?;
+            }
+            EventKind::SettlementAccountSet { bank, .. } => {
+                self.books.bank_mut(*bank)?;
+                if bank_of(&event.actor) != Some(*bank) {
+                    by_role(event, "registry")?;
+                }
             }
             EventKind::InstructionConfirmed { .. } => self.confirm_instruction(event)?,
             EventKind::PaymentMatched { .. } => self.payments.match_entry(event)?,

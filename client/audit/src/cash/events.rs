@@ -33,6 +33,8 @@ topic_events! {
     228 PaymentDated (Cash, since 16, None, Alone) {
         bank: u64, date: Date, account: String, amount_fen: i64,
     }
+    /// A bank's settlement account was registered or replaced.
+    246 SettlementAccountSet (Cash, since 17, None, Alone) { bank: u64, account: String, }
     /// A bank confirmed its payment for a day's delivery (trade 0), or for a held trade.
     252 InstructionConfirmed (Cash, since 17, None, Alone) {
         bank: u64, date: Date, trade: u64, fen: i64, reference: String, bank_date: Date,

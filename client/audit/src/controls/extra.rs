@@ -3,6 +3,7 @@
 use super::awaited::Awaited;
 use super::outflows::needed_for_trades;
 use crate::auditor::Auditor;
+use crate::cluster::NO_MODES;
 use crate::finding::{CheckResult, same};
 use crate::journal::code::{Instrument, PositionPart, beijing_days};
 use crate::journal::event::{Event, EventKind};
@@ -36,8 +37,9 @@ impl Auditor {
             EventKind::ClaimPaid { parties, left_fen: 0, .. }
             | EventKind::ClaimTakenOver { parties, .. } => {
                 let pledge = self.pledges.get(parties.pledge)?;
+                let factor = if self.cluster.rules_version() < NO_MODES { 10 } else { 1 };
                 let is_early = pledge.stage == Stage::Defaulted
-                    && pledge.claim_fen.saturating_mul(10) < pledge.terms.principal_fen;
+                    && pledge.claim_fen.saturating_mul(factor) < pledge.terms.principal_fen;
                 same("whether a low claim is paid off before enforcement", false, is_early)
             }
             EventKind::InclusiveAccountsOpened { platform, count, .. } => {

@@ -28,7 +28,7 @@ pub(super) fn line(event: &Event) -> Option<Exception> {
     let line = Exception::new(kind, event, description);
     Some(match event.what {
         E::BalanceReported { bank, balance_fen, .. } => line.bank(bank).fen(balance_fen),
-        E::BankOpened { bank, .. } => line.bank(bank),
+        E::BankOpened { bank, .. } | E::SettlementAccountSet { bank, .. } => line.bank(bank),
         E::EmissionsRecorded { tonnes, .. } => line.tonnes(tonnes),
         E::RepoProposed { terms, .. } => line
             .goods(terms.instrument, terms.tonnes)

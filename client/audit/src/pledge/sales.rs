@@ -3,6 +3,7 @@
 use super::prices::margin;
 use super::{Pledges, RUNNING, Stage, check_not_stayed, holds, must_post};
 use crate::books::Books;
+use crate::cluster::NO_MODES;
 use crate::controls::awaited::{Awaited, amount_of_consequence};
 use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{Date, PositionPart};
@@ -89,6 +90,7 @@ impl Pledges {
         event: &Event,
         awaited: Option<&Awaited>,
         books: &Books,
+        rules_version: u32,
     ) -> CheckResult<Vec<Awaited>> {
         let EventKind::PledgeRestored { parties, fen, .. } = event.what else {
             return Ok(Vec::new());
@@ -112,7 +114,11 @@ impl Pledges {
             if is_released {
                 pledge.claim_fen = pledge.proceeds_fen;
             }
-            pledge.stage = Stage::Enforcing;
+            let is_low =
+                pledge.stage == Stage::Defaulted && pledge.claim_fen < pledge.terms.principal_fen;
+            if !is_low || rules_version < NO_MODES {
+                pledge.stage = Stage::Enforcing;
+            }
             pledge.proceeds_fen -= fen;
         }
         let (instrument, follows) = (pledge.instrument, margin(pledge, books));

@@ -284,7 +284,9 @@ impl Pledges {
                     return Ok(vec![Awaited::Reason]);
                 }
             }
-            EventKind::PledgeRestored { .. } => return self.restore(event, awaited, books),
+            EventKind::PledgeRestored { .. } => {
+                return self.restore(event, awaited, books, rules_version);
+            }
             EventKind::UsableUntilSet { instrument, usable_until } => {
                 holds(
                     "whether the instrument is registered",

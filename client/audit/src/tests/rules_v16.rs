@@ -65,6 +65,15 @@ fn dated(bank: u64, day: u32, amount_fen: i64) -> Change {
 }
 
 #[test]
+fn only_an_officer_or_the_bank_itself_registers_a_settlement_account() {
+    let what = || EventKind::SettlementAccountSet { bank: 102, account: "6222".to_owned() };
+    let set = |actor| [alone(actor, (what(), vec![]))];
+    sound_under(17, &set("bank/102"));
+    sound_under(17, &set(OFFICER));
+    forged_under(17, &set("bank/103"), "registry");
+}
+
+#[test]
 fn a_date_must_belong_to_the_payment_of_its_own_log_entry() {
     let paid_in = || alone(OFFICER, deposit(BUYER, 500));
     let just_booked = "dated payment was just booked";

@@ -186,7 +186,8 @@ impl ReviewReason {
                 "UNCONFIRMED_WITHDRAWAL",
                 sentence!(
                     "The open withdrawal {withdrawal} has the same amount. Check which withdrawal \
-                     this debit paid. If it paid this one, run `cash confirm-withdrawal`, and do not \
+                     this debit paid. If it paid this one, run `cash confirm-withdrawal` with the \
+                     debit's date as --bank-date, and do not \
                      pay it again. If it paid a confirmed one, use --skip."
                 ),
             ),
@@ -248,9 +249,10 @@ impl ReviewReason {
             Self::ExceedsBalance => (
                 "EXCEEDS_BALANCE",
                 sentence!(
-                    "The books reach the bank's closing balance without this credit, so its money is \
-                     probably booked by hand or counted as a payment between banks. Check `events \
-                     list` and `cash instructions` before you book it."
+                    "The books may have this money already. If the bank moved it from its previous settlement \
+                     account, leave it out with --skip. Otherwise confirm any paid withdrawals, and \
+                     import again. If it still waits, look for it in `events list` and `cash instructions` \
+                     before you book it."
                 ),
             ),
             Self::PeriodReconciled { reported } => (

@@ -35,7 +35,7 @@ pub(crate) const RESUME_FILE: &str = "run the same command again: it continues w
      and never proposes or applies a file twice";
 
 /// The advice for a refused trade whose time is not on the given date.
-pub const TRADE_OF_ANOTHER_DAY: &str = "give the trade's own date with --date, and never change its \
+const TRADE_OF_ANOTHER_DAY: &str = "give the trade's own date with --date, and never change its \
      time to fit another day, because that day would book it again";
 
 /// Returns the advice for a message whose reason code also has other causes.
@@ -70,6 +70,9 @@ fn for_message(id: &str) -> Option<&'static str> {
         }
         "pledge.claim_below_debt" => {
             "claim at least the debt; `pledge show` explains it, including any reversed sale whose proceeds your bank has returned"
+        }
+        "pledge.claim_below_debt_unconfirmed" => {
+            "the bank corrects the claim with `pledge correct-claim`, or two officers confirm it with `pledge enforce`"
         }
         "pledge.certificate_private" => "ask the firm or its lender for the certificate",
         "pledge.pledge_private" => {
@@ -271,6 +274,9 @@ pub(crate) fn for_reason(
         ),
         "GOODS_SHORT" | "CASH_SHORT" => short(reason, asked),
         "NOT_TRADING_DAY" => "choose a trading day; `day holidays` sets the calendar",
+        "PREVIOUS_DAY_UNRESOLVED" if asked.role == "exchange" => {
+            "settle the previous day first. If it has held trades (`day held`), wait for their top-up or its deadline, and run this command again"
+        }
         "PREVIOUS_DAY_UNRESOLVED" => {
             "finalize the previous settlement day first (`day show`, `day finalize`); for a \
              carry-over, the last day on which sales are counted must already be finalized"

@@ -49,15 +49,20 @@ pub fn wire_trade_table(path: &Path, date: &str) -> Result<Rows<Trade>> {
 }
 
 /// Reads a file that must contain exactly one trade.
-pub fn single_trade(path: &Path, date: &str) -> Result<Trade> {
-    match trade_table(path, date)?.rows.as_slice() {
-        [trade] => Ok(wire_day_trade(trade)),
-        trades => bail!(say!(
+pub fn single_trade_table(path: &Path, date: &str) -> Result<Rows<Trade>> {
+    let table = wire_trade_table(path, date)?;
+    if table.rows.len() != 1 {
+        bail!(say!(
             "{} contains {} trades, but must contain exactly one",
             path.display(),
-            trades.len()
-        )),
+            table.rows.len()
+        ));
     }
+    Ok(table)
+}
+
+pub fn single_trade(path: &Path, date: &str) -> Result<Trade> {
+    Ok(single_trade_table(path, date)?.rows.remove(0))
 }
 
 pub fn population(path: &Path) -> Result<Population> {

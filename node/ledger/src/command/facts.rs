@@ -134,6 +134,7 @@ impl Command {
             | Self::OpenAccount { .. }
             | Self::ConfirmInstruction(_)
             | Self::MatchPayment(_)
+            | Self::SetSettlementAccount { .. }
             | Self::SubmitManifest { .. }
             | Self::ClearDay(_)
             | Self::ConfirmClearing { .. }
@@ -231,6 +232,7 @@ impl Command {
             | Self::ReportBalance { .. }
             | Self::ConfirmInstruction(_)
             | Self::MatchPayment(_)
+            | Self::SetSettlementAccount { .. }
             | Self::SetParameter { .. }
             | Self::SetPreviousClose { .. }
             | Self::SetEarlierTotals(_)

@@ -386,6 +386,8 @@ pub enum Command {
     ConfirmInstruction(Confirmation),
     /// Records that a bank statement lists a payment that was booked by hand.
     MatchPayment(crate::topics::cash::PaymentMatch),
+    /// Registers or replaces a bank's settlement account.
+    SetSettlementAccount { bank: BankId, account: String },
 }
 
 impl Ledger {
@@ -443,6 +445,9 @@ impl Ledger {
             Command::SettleDay { date, clearing_sha256 } => self.settle_day(*date, clearing_sha256),
             Command::ConfirmInstruction(confirmation) => self.confirm_instruction(confirmation),
             Command::MatchPayment(of) => self.match_payment(of),
+            Command::SetSettlementAccount { bank, account } => {
+                self.set_settlement_account(*bank, account)
+            }
             Command::SubmitTrades(chunk) => self.submit_trades(chunk),
             Command::SubmitManifest { date, manifest } => self.submit_manifest(*date, manifest),
             Command::ClearDay(date) => self.clear_day(*date),

@@ -245,6 +245,9 @@ old_rules! {
     Version(17) => {
         /// A trade was held for its buyer's freeze even if the seller was short.
         BuyersFreezeComesFirst,
+        /// Officers had to confirm a claim only if it was below a tenth of the principal, and could
+        /// do so without having seen it.
+        ClaimsBelowTheDebtAreTrusted,
         /// A trade could be amended only in a dispute, and reversed only after an objection.
         CorrectionsNeedDisputes,
         /// An unfinished day or an unanswered objection stopped the next day.

@@ -35,6 +35,7 @@ events! {
     BalanceReported { bank_id: bank, as_of_date: as_of, balance_yuan: balance };
     PaymentReferenced { bank_id: bank, bank_reference: reference };
     PaymentDated { bank_id: bank, bank_date: date, bank_account: account, amount_yuan: amount };
+    SettlementAccountSet { bank_id: bank, bank_account: account };
     InstructionConfirmed {
         bank_id: bank, date: date, trade_number: trade, amount_yuan: amount,
         bank_reference: reference, bank_date: bank_date
@@ -62,7 +63,7 @@ readers! {
         BankOpened { bank name } SuspenseDeposited { reference } PaidOut { document }
         SuspenseReturned { document } ReserveFunded { document }
         BalanceReported { bank as_of balance } PaymentReferenced { bank reference }
-        PaymentDated { bank date account amount }
+        PaymentDated { bank date account amount } SettlementAccountSet { bank account }
         PaymentMatched { bank event account amount booked_reference reference bank_date }
         InstructionConfirmed { bank date trade amount reference bank_date };
     reader.holds(account) || reader.is_bank(bank) =>

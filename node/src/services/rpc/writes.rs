@@ -46,6 +46,7 @@ replies! {
     OpenBankReply: Receipt::Done => {};
     ConfirmInstructionReply: Receipt::Done => {};
     MatchPaymentReply: Receipt::Done => {};
+    SetSettlementAccountReply: Receipt::Done => {};
     DraftPledgeReply: Receipt::Done => {};
     DepositReply: Receipt::Cash(bank, balance) => { balance: Some(encode::cash(bank, &balance)) };
     WithdrawalReply: Receipt::Withdrawal(step, balance) => {

@@ -9,10 +9,10 @@ use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contracts {
-    /// The loan principal of each pledge that has not ended.
+    /// The loan principal of each pledge that is open, or that a reversed sale could restore.
     pub(crate) principals_fen: BTreeMap<u64, i64>,
     repos: BTreeMap<u64, Repo>,
-    /// The latest claim under each defaulted pledge that has not ended.
+    /// The latest claim under each defaulted pledge.
     pub(crate) claims_fen: BTreeMap<u64, i64>,
 }
 
@@ -41,11 +41,13 @@ impl Contracts {
             }
             E::PledgeDeclined { parties }
             | E::PledgeExpired { parties }
-            | E::PledgeReleased { parties, left: 0, .. }
-            | E::ProceedsPaid { parties, disposed: true, .. } => {
-                self.principals_fen.remove(&parties.pledge);
-                self.claims_fen.remove(&parties.pledge);
+            | E::PledgeReleased { parties, left: 0, .. } => {
+                if !self.claims_fen.contains_key(&parties.pledge) {
+                    self.principals_fen.remove(&parties.pledge);
+                }
             }
+            E::ProceedsPaid { parties, fen, .. } => self.repay_by_sale(parties.pledge, *fen),
+            E::PledgeRestored { parties, fen, .. } => self.repay_by_sale(parties.pledge, -*fen),
             E::PledgeDefaulted { parties, claim_fen, .. }
             | E::ClaimCorrected { parties, claim_fen, .. } => {
                 self.claims_fen.insert(parties.pledge, *claim_fen);
@@ -64,6 +66,14 @@ impl Contracts {
                 self.repos.remove(repo);
             }
             _ => {}
+        }
+    }
+
+    /// Only a sale without a default lowers the principal.
+    fn repay_by_sale(&mut self, pledge: u64, fen: i64) {
+        if !self.claims_fen.contains_key(&pledge) {
+            let principal_fen = self.principals_fen.entry(pledge).or_default();
+            *principal_fen = principal_fen.saturating_sub(fen);
         }
     }
 

@@ -67,6 +67,20 @@ fn a_corrected_claim_is_listed_as_a_correction_with_the_previous_claim() {
 }
 
 #[test]
+fn a_claim_is_compared_with_the_principal_after_sales_and_their_reversals() {
+    let (parties, evidence_sha256) = (PARTIES, [0; 32]);
+    let mut journal = pledged(200_000);
+    journal.add(BANK, E::ProceedsPaid { parties, fen: 50_000, disposed: false });
+    journal.add(BANK, E::PledgeDefaulted { parties, claim_fen: 20, evidence_sha256 });
+    journal.add(BANK, E::ProceedsPaid { parties, fen: 20, disposed: true });
+    journal.add(BANK, E::PledgeRestored { parties, tonnes: 1, fen: 20 });
+    journal
+        .on(WEDNESDAY + 1)
+        .add(BANK, E::ClaimCorrected { parties, claim_fen: 150_000, evidence_sha256 });
+    assert!(journal.only(Kind::Reversal).description.ends_with("principal is 1500.00 yuan"));
+}
+
+#[test]
 fn collateral_is_listed_when_its_owner_may_not_move_allowances() {
     use RestrictionScope::{All, Cash, Units};
     let lock = LockParties { lock: 1, holder: 1, house: 5 };

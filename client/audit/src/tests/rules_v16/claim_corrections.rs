@@ -28,3 +28,12 @@ fn extra_controls_forbid_paying_off_an_unconfirmed_low_claim() {
     let payment = paid(9_999, 0).by_two(A, B);
     forged(&all![defaulted(), corrected(9_999), strict, extra, payment], "low claim");
 }
+
+#[test]
+fn version_17_forbids_paying_off_any_unconfirmed_claim_below_the_debt() {
+    let note = "version 17: decision 8";
+    let activation =
+        officers((cluster_changed(crate::ClusterChange::RulesActivated, 0, "", note), vec![]));
+    let payment = paid(99_999, 0).by_two(A, B);
+    forged(&all![defaulted(), corrected(99_999), activation, payment], "low claim");
+}

@@ -78,6 +78,7 @@ export async function money(t) {
   // A report below the books would stop the later tests' withdrawals at this bank.
   await alone(BANK, 'cash report', { date: today(), balance: '98765432109.78' }, books({ reported_yuan: '98765432109.78' }));
   await approved(OFFICER, 'bank open', { bank: 901, name: '汉口银行' }, booked('bank_opened', { bank_id: 901 }));
+  await alone(BANK, 'bank set-account', { 'bank-account': '3100 0100 02' }, booked('settlement_account_set', { bank_account: '3100010002' }));
   await issue('bank', '901-a');
   await issue('bank', '901-b');
   await approved('bank-901-a', 'bank second-person', { set: 'on', ...DOCUMENT }, booked('bank_second_person_set', { bank_id: 901, is_required: true }), 'bank-901-b');

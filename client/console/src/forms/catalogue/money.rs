@@ -79,6 +79,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("bank open", "OpenBank", "Admit a settlement bank")
         .inputs(&[input("bank", "Bank code").hint("The first three digits of the bank's interbank code."), input("name", "Name of the bank")])
         .officers_order().effect("Accounts can then hold money at {name}, under the code {bank}."),
+    form("bank set-account", "SetSettlementAccount", "Register the settlement account")
+        .inputs(&[ANY_BANK, input("bank-account", "Number of the bank account")])
+        .effect("Only statements of the account {bank-account} can then be imported for {bank}."),
     form("bank second-person", "BankSecondPerson", "Set the bank's second person").except(&[OFFICER])
         .inputs(&[input("set", "Requirement"), DOCUMENT])
         .effect("Once another staff member approves, this setting applies to your bank's releases, defaults, corrections of claims, substitutions, removals of insurers and endings of undertakings."),

@@ -21,6 +21,7 @@ use super::flows::{
     SuspenseCommand, Withdraw, Withdrawals, note_missing,
 };
 use super::instructions::Instructions;
+use super::settlement_account::SetAccount;
 use super::trading_fees::TradingFees;
 use crate::controls::correction;
 use crate::controls::officer_order::propose_if_needed;
@@ -32,6 +33,11 @@ use crate::pledge::bank_order::SetSecondPerson;
 pub enum BankCommand {
     /// Register a settlement bank, so that accounts can hold money there (registry).
     Open(Open),
+    /// Register or replace a bank's settlement account (registry, bank).
+    ///
+    /// `bank import` then refuses the statements of any other account. `cash reconciliation` shows
+    /// the registered account.
+    SetAccount(SetAccount),
     /// List settlement banks with their codes (registry, auditor, exchange, bank, firm).
     ///
     /// The registry and auditors also see each bank's expected balance, which is the money that the
@@ -181,6 +187,7 @@ impl BankCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
             Self::Open(open) => open.run(global).await,
+            Self::SetAccount(account) => account.run(global).await,
             Self::List => list(global).await,
             Self::Import(import) => import.run(global).await,
             Self::SecondPerson(setting) => setting.propose(global).await,

@@ -1,13 +1,14 @@
 //! Defaulted pledges that the caller insures.
 
 use anyhow::Result;
-use registry_client::proto::{InsuredPledge, ListInsuredPledgesRequest};
+use registry_client::proto::{InsuredPledge, ListInsuredPledgesRequest, PledgeStatus};
 use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::action::Action;
 use super::item::{Findings, Item, List};
 use super::reader::{Entries, PAGE_SIZE, Reader};
+use crate::controls::effect::is_low_claim;
 use crate::pledge::products_view::outstanding_yuan;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
@@ -47,6 +48,13 @@ fn item(insured: InsuredPledge) -> Option<Item> {
              an outstanding claim of {yuan} yuan"
         )
     });
+    let principal = pledge.terms.as_ref().map_or("", |it| &it.principal_yuan);
+    if pledge.status() == PledgeStatus::Defaulted && is_low_claim(&pledge.claim_yuan, principal) {
+        let reason = sentence!(
+            "the claim is below the outstanding debt, so the bank must correct it or the registry must confirm it before you can pay"
+        );
+        return Some(item.with_details(vec![reason]).dated(pledge.expires_at_ms));
+    }
     let take_over = Action::new(&["insurer", "take-over"]).flag("pledge", id);
     Some(item.with_actions([take_over.flag("amount", outstanding)]).dated(pledge.expires_at_ms))
 }

@@ -42,8 +42,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         if value.claim_taken_over && matches!(role, Role::Bank(_)) {
             continue;
         }
-        let has_low_claim = role != Role::Registry
-            && pledge.status() == PledgeStatus::Defaulted
+        let has_low_claim = pledge.status() == PledgeStatus::Defaulted
             && is_low_claim(&pledge.claim_yuan, &terms.principal_yuan)
             && !value.claim_taken_over;
         entries.push(OpenPledge { pledge, terms, value, has_low_claim, role, now_ms });
@@ -93,8 +92,8 @@ impl OpenPledge {
         if self.role != Role::Registry {
             items.extend(loans::agreed_sale(&self.pledge));
             items.extend(self.substitution().into_iter().flatten());
-            items.extend(self.has_low_claim.then(|| self.low_claim()));
         }
+        items.extend(self.has_low_claim.then(|| self.low_claim()));
         items
     }
 

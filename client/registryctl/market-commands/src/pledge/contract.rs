@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
+use registry_client::amount::parse_fen;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{AcceptDraftRequest, PledgeTerms, ProposePledgeRequest};
 use registry_command_context::account_arg::AccountArg;
@@ -15,7 +16,6 @@ use registry_support::date::Day;
 
 use super::party::{Lines, Reference, Tonnes};
 use super::stepped;
-use crate::controls::effect::is_low_claim;
 use crate::holder::account::From;
 use crate::holder::order::{self, SecondPerson};
 
@@ -163,7 +163,9 @@ impl Draft {
             pledgee_bank: own::bank(None, global)?,
             ..self.loan.request(&self.tonnes, &self.lines, &Reference::default())
         };
-        if is_low_claim(&self.loan.principal, &self.loan.max_secured) {
+        let amounts =
+            parse_fen(&self.loan.principal).ok().zip(parse_fen(&self.loan.max_secured).ok());
+        if amounts.is_some_and(|(principal, maximum)| principal.saturating_mul(10) < maximum) {
             notes::warn(&say!(
                 "the principal is less than a tenth of the maximum secured amount; if it is mistyped, draft the loan again"
             ));

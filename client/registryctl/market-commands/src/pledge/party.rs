@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
-use registry_client::ClientError;
 use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
@@ -12,7 +11,6 @@ use registry_client::proto::{
     PledgeRequest, PledgeStatus, ReleasePledgeRequest, SellPledgedRequest, SubstitutionTerms,
     TakeProceedsRequest,
 };
-use registry_command_context::advice::TRADE_OF_ANOTHER_DAY;
 use registry_command_context::duration::{self, Period};
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
@@ -21,7 +19,7 @@ use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
-use registry_support::errors::{Advice, Usage};
+use registry_support::errors::Usage;
 use sha2::{Digest as _, Sha256};
 
 use super::bank_order::show_or_propose;
@@ -327,23 +325,17 @@ impl Default {
 
 impl Sell {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let file = files::single_trade_table(&self.trade, &self.date)?;
+        // Another day would object for its own reasons, whose advice could lead to a second booking.
+        day::dates::require_day(&file, &self.date, |_| "trade.traded_at_ms".to_owned())?;
         let request = SellPledgedRequest {
             request_id: global.write_id(),
             pledge_id: self.pledge,
             date: self.date.to_string(),
-            trade: Some(files::single_trade(&self.trade, &self.date)?),
+            trade: file.rows.into_iter().next(),
         };
         dry_run::end_with_trade(global, &self.trade, &self.date)?;
-        let has_other_date =
-            day::dates::of_another_day(request.trade.as_slice(), &self.date).is_some();
-        let reply = match global.exchange()?.sell_pledged(request).await {
-            // Whatever the other day objects to, its advice could lead to a second booking.
-            Err(error @ ClientError::Rejected(_)) if has_other_date => {
-                let advice = Advice(TRADE_OF_ANOTHER_DAY.to_owned());
-                return Err(anyhow::Error::from(error).context(advice));
-            }
-            reply => reply?,
-        };
+        let reply = global.exchange()?.sell_pledged(request).await?;
         let result = reply.result.as_ref().map(day::view::result).unwrap_or_default();
         Ok(Page::default().one(result).stamp(stamp(reply.stamp)))
     }

@@ -3,7 +3,7 @@
 //! A bank often imports Monday's statement on Tuesday. Its payments must then count in Monday's
 //! balance, or the bank's correct report for Monday would show a difference.
 
-use super::{CashEvent, messages, record};
+use super::{CashEvent, messages};
 use crate::base::calendar::day_number;
 use crate::base::rejection::{Reason, Rejection};
 use crate::base::types::{BankId, Date, Fen};
@@ -31,12 +31,6 @@ pub struct BankEntry {
 }
 
 impl Ledger {
-    /// Returns the number of a bank's settlement account, or an empty text if none is registered.
-    #[must_use]
-    pub fn settlement_account(&self, bank: BankId) -> &str {
-        self.cash.settlement_accounts.get(&bank).map_or("", String::as_str)
-    }
-
     /// Executes `booking`, and counts its effect on the bank's balance from the bank's own date.
     pub(crate) fn book_with_bank_date(
         &mut self,
@@ -49,6 +43,7 @@ impl Ledger {
         if account == "*" && !self.replays(OldRule::PaymentsAreUnnumbered) {
             account.clear();
         }
+        self.check_paying_account(bank, &account)?;
         let age_days = day_number(self.today()).saturating_sub(day_number(date));
         if age_days < 0 {
             return Err(Rejection::new(Reason::FutureDay, DATE, messages::bank_date_ahead(date)));
@@ -75,9 +70,8 @@ impl Ledger {
         // Cannot overflow: the difference is the amount that was just booked.
         let amount = balance(self).checked_sub(before).unwrap_or_default();
         self.backdate_balance(bank, date, amount);
-        let is_new = !account.is_empty() && account != self.settlement_account(bank);
-        if is_new && !self.replays(OldRule::PaymentsAreUnnumbered) {
-            self.put(record::SettlementAccount(bank), account.clone());
+        if !self.replays(OldRule::PaymentsAreUnnumbered) {
+            self.adopt_paying_account(bank, &account);
         }
         self.record(CashEvent::PaymentDated { bank, date, account, amount }, Vec::new());
         Ok(receipt)

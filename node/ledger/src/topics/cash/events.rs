@@ -148,6 +148,11 @@ topic_events! {
         /// The payment's effect on the bank's balance.
         amount: Fen,
     }
+    /// A bank's settlement account was registered or replaced.
+    SettlementAccountSet = 246 {
+        bank: BankId,
+        account: String,
+    }
     /// A bank confirmed a payment between banks, or corrected its confirmation.
     InstructionConfirmed = 252 {
         bank: BankId,
@@ -201,6 +206,7 @@ impl CashEvent {
             Self::BankOpened { bank, .. }
             | Self::BalanceReported { bank, .. }
             | Self::PaymentDated { bank, .. }
+            | Self::SettlementAccountSet { bank, .. }
             | Self::InstructionConfirmed { bank, .. }
             | Self::PaymentMatched { bank, .. }
             | Self::PaymentReferenced { bank, .. } => vec![Subject::Bank(bank)],

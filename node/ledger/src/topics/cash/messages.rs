@@ -19,6 +19,10 @@ crate::messages! {
         "event {event} booked {booked} yuan, not {amount} yuan";
     too_many_amounts(count: Integer, limit: Integer) =
         "the request has {count} amounts, but at most {limit} are allowed";
+    account_number_invalid(account: Text) = "{account} is not the number of a bank account";
+    other_bank_account(account: Text, bank: Integer, registered: Text) =
+        "the payment is on account {account}, but the settlement account of bank {bank} is \
+         {registered}";
     unknown_bank(bank: Integer) = "no settlement bank {bank}";
     bank_id_out_of_range(bank: Integer) =
         "bank_id is {bank}, but an interbank code must be from 100 to 999";

@@ -21,6 +21,7 @@ mod records;
 mod report;
 mod reserve;
 mod security;
+mod settlement_account;
 mod suspense;
 mod tables;
 mod withdrawal;

@@ -44,8 +44,10 @@ impl Ledger {
         match step {
             AmendmentStep::Propose(amendment) => {
                 let pledge = self.known_pledge(id)?;
-                self.party_of(actor, &pledge)?;
-                check_plausible_debt(amendment, pledge.terms.principal)?;
+                // The lender reviews a debt that the firm proposes.
+                if self.party_of(actor, &pledge)? != LoanParty::Firm {
+                    check_plausible_debt(amendment, pledge.terms.principal)?;
+                }
                 self.propose_amendment(actor, id, version, amendment)
             }
             AmendmentStep::Repay { amount, document } => {
@@ -386,10 +388,10 @@ impl Ledger {
     }
 }
 
-/// Rejects a new debt below a tenth of the current debt. Somebody who typed 400 for 400万 would
-/// otherwise end all margin calls, and make nearly all the collateral releasable.
+/// Rejects a new debt below half of the current debt. One missing zero would otherwise end all margin
+/// calls, and make nearly all the collateral releasable.
 fn check_plausible_debt(amendment: &Amendment, debt: Fen) -> Result<(), Rejection> {
-    if amendment.principal.is_some_and(|it| it.0 > 0 && it.0.saturating_mul(10) < debt.0) {
+    if amendment.principal.is_some_and(|it| it.0 > 0 && it.0.saturating_mul(2) < debt.0) {
         let message = messages::debt_probably_mistyped(debt);
         return Err(Rejection::new(Reason::OutOfRange, "amendment.principal_yuan", message));
     }

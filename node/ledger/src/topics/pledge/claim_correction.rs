@@ -30,7 +30,11 @@ impl Ledger {
         self.check_corrected_claim(pledge, claim)?;
         let pledge = pledge.to_ref();
 
+        let is_marked = !self.replays(OldRule::ClaimsBelowTheDebtAreTrusted);
         self.change_pledge(id, |pledge| {
+            if is_marked {
+                pledge.loan.claim_version = pledge.version.saturating_add(1);
+            }
             pledge.state = PledgeState::Defaulted;
             pledge.claim = claim;
         });
@@ -53,17 +57,26 @@ impl Ledger {
         Ok(())
     }
 
-    /// Rejects the full payment of a claim below a tenth of the principal until two officers have
-    /// reviewed that claim and allowed enforcement.
+    /// Returns whether the claim is below the outstanding debt, and officers have yet to confirm it by
+    /// allowing enforcement.
+    pub(super) fn has_unconfirmed_claim(&self, pledge: &Pledge) -> bool {
+        pledge.state == PledgeState::Defaulted
+            && pledge.claim < pledge.terms.principal
+            && !self.replays(OldRule::ClaimsBelowTheDebtAreTrusted)
+    }
+
     pub(super) fn check_claim_may_be_paid_off(&self, pledge: &Pledge) -> Result<(), Rejection> {
-        let is_low = pledge.claim.0.saturating_mul(10) < pledge.terms.principal.0;
-        if is_low
-            && pledge.state == PledgeState::Defaulted
+        let (claim, debt) = (pledge.claim, pledge.terms.principal);
+        let message = if self.has_unconfirmed_claim(pledge) {
+            messages::claim_below_debt_unconfirmed(claim, debt)
+        } else if pledge.state == PledgeState::Defaulted
+            && claim.0.saturating_mul(10) < debt.0
             && !self.replays(OldRule::LowClaimsArePaidOff)
         {
-            let message = messages::low_claim_unconfirmed(pledge.claim, pledge.terms.principal);
-            return Err(Rejection::new(Reason::PledgeNotActive, FIELD, message));
-        }
-        Ok(())
+            messages::low_claim_unconfirmed(claim, debt)
+        } else {
+            return Ok(());
+        };
+        Err(Rejection::new(Reason::PledgeNotActive, FIELD, message))
     }
 }

@@ -83,8 +83,10 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let needed = [PledgeState::Defaulted];
         // Accept the command even if the pledge has changed since `version`. Otherwise the pledgor
-        // could delay enforcement indefinitely by paying one fen before each approval.
-        let pledge = if self.replays(OldRule::EnforcementNeedsExactVersion) {
+        // could delay enforcement indefinitely by paying one fen before each approval. However, the
+        // officers must have seen the current claim.
+        let has_new_claim = version < self.known_pledge(id)?.loan.claim_version;
+        let pledge = if has_new_claim || self.replays(OldRule::EnforcementNeedsExactVersion) {
             self.pledge_in(id, version, &needed)?
         } else {
             self.pledge_at_or_after_version(id, version, &needed)?

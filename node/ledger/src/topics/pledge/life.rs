@@ -139,9 +139,12 @@ impl Ledger {
             let message = messages::release_close_stale(pledge.instrument, PRICE_LIFE_DAYS);
             return Err(Rejection::new(Reason::PriceStale, FIELD, message));
         }
-        let (price, unpaid) = (known.last_close, minus(pledge.claim, pledge.proceeds)?);
+        let claim =
+            if self.has_unconfirmed_claim(pledge) { pledge.terms.principal } else { pledge.claim };
+        let (price, unpaid) = (known.last_close, minus(claim, pledge.proceeds)?);
         let (debt, message) = match unpaid.0 > 0 && !self.replays(OldRule::RemainderCoversPrincipal)
         {
+            true if claim != pledge.claim => (unpaid, messages::remainder_too_small(left.0, price)),
             true => (unpaid, messages::remainder_below_claim(left.0, price, unpaid)),
             false => (pledge.terms.principal, messages::remainder_too_small(left.0, price)),
         };

@@ -78,6 +78,8 @@ pub struct Loan {
     pub sale_proceeds: Vec<Fen>,
     /// Set if a repayment was the latest change of the debt.
     pub before_repayment: Option<EarlierLoan>,
+    /// The first version of the pledge that had the corrected claim, or 0.
+    pub claim_version: u32,
 }
 
 /// The figures of a loan before a repayment, from which a correction of that repayment starts.
@@ -95,7 +97,7 @@ stored_struct!(AgreedSale: quantity, lowest_price);
 stored_numbers!(LoanParty, "party of a loan": Firm = 1, Lender = 2, Assignee = 3, Officers = 4);
 stored_struct!(PendingAmendment: amendment, awaits, version, expires_at);
 stored_struct!(Loan: is_monitored, pending, sale, amendment_count, amended_at, former_pledgees,
-    debt_documents, sale_proceeds, before_repayment);
+    debt_documents, sale_proceeds, before_repayment, claim_version);
 stored_struct!(EarlierLoan: principal, contract_quantity, instrument, quantity);
 
 impl Loan {

@@ -171,8 +171,8 @@ crate::messages! {
     invalid_price_fall() = "the price fall must be at most 10,000 basis points";
     amendment_empty() = "an amendment must change at least one term";
     debt_probably_mistyped(debt: Yuan) =
-        "the new debt is less than a tenth of the current {debt} yuan; if the firm has repaid that \
-         much, the lender records it as a repayment";
+        "the new debt is less than half of the current {debt} yuan; if the firm has repaid that \
+         much, record it as a repayment, or let the firm propose the new debt";
     default_with_terms() = "an early default cannot also change the loan's terms";
     early_default_pending(pledge: Integer) =
         "the lender has asked for an early default of pledge {pledge}; only the lender or the \
@@ -202,6 +202,10 @@ crate::messages! {
     unknown_draft(bank: Integer, draft: Integer) =
         "bank {bank} has no open draft {draft} for this firm; it was accepted or replaced, or has \
          expired";
+    claim_below_debt_unconfirmed(claim: Yuan, debt: Yuan) =
+        "the claim of {claim} yuan is below the outstanding debt of {debt} yuan, so it cannot be \
+         paid in full yet; ask the bank to correct the claim, or the registry to confirm it by \
+         allowing enforcement";
     low_claim_unconfirmed(claim: Yuan, principal: Yuan) =
         "the claim of {claim} yuan is less than a tenth of the principal of {principal} yuan, so \
          it cannot be paid in full yet; ask the bank to correct the claim, or the registry to \

@@ -89,6 +89,9 @@ impl Ledger {
         if agreed.is_some() {
             self.remove(record::AgreedSale(date, trade.number.0));
         }
+        // The officers who reverse a trade have not reviewed a claim that the bank lowered since.
+        let awaits_officers =
+            self.pledge(sale.pledge).is_some_and(|it| self.has_unconfirmed_claim(&it));
         self.change_pledge(sale.pledge, |pledge| {
             pledge.quantity.0 = pledge.quantity.0.saturating_add(quantity.0);
             if let Some(contract_quantity) = agreed {
@@ -98,7 +101,9 @@ impl Ledger {
             if pledge.state == PledgeState::Released {
                 pledge.claim = pledge.proceeds;
             }
-            pledge.state = PledgeState::Enforcing;
+            if !awaits_officers {
+                pledge.state = PledgeState::Enforcing;
+            }
             pledge.proceeds.0 = pledge.proceeds.0.saturating_sub(sale.share.0);
         });
         let postings = vec![

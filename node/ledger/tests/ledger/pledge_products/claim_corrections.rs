@@ -49,19 +49,19 @@ fn a_correction_ends_an_enforcement_even_under_a_stay() {
 fn a_low_claim_is_paid_off_only_after_officers_confirm_it() {
     let limits = [SELLER, FUND].map(|it| set_limits(it, Some(allowance(0, CLAIM))));
     let mut world = insured().after(limits);
-    ok_as(&mut world, PLEDGEE, correct(DEFAULTED, 199_999));
+    ok_as(&mut world, PLEDGEE, correct(DEFAULTED, 1_999_999));
 
-    ok_as(&mut world, PLEDGOR, pay(2, 4, 199_998));
+    ok_as(&mut world, PLEDGOR, pay(2, 4, 1_999_998));
     let too_early = (Reason::PledgeNotActive, "pledge_id");
     assert_rejected(&mut world, PLEDGOR, pay(2, 4, 1), too_early);
     assert_rejected(&mut world, INSURER, take_over(FUND, DEFAULTED, 1), too_early);
 
-    let mut a_tenth = world.clone();
-    ok_as(&mut a_tenth, PLEDGEE, correct(DEFAULTED, 200_000));
-    ok_as(&mut a_tenth, PLEDGOR, pay(2, 4, 2));
+    let mut the_debt = world.clone();
+    ok_as(&mut the_debt, PLEDGEE, correct(DEFAULTED, 2_000_000));
+    ok_as(&mut the_debt, PLEDGOR, pay(2, 4, 2));
     world.ok(Command::Pledge(PledgeCommand::Enforce {
         pledge: DEFAULTED,
-        version: 4,
+        version: pledge(&world, DEFAULTED).version,
         document: document(),
     }));
     ok_as(&mut world, PLEDGOR, pay(2, 4, 1));

@@ -52,7 +52,38 @@ pub(super) async fn hold(
             item.outcome = Outcome::Review(ReviewReason::ExceedsBalance);
         }
     }
+
+    let excess_fen = planned(items) - room.fen;
+    hold_moved(items, is_covered, excess_fen);
     Ok(())
+}
+
+/// Without a closing balance, the money that may have moved is all the bank's money.
+pub(super) async fn hold_without_balance(
+    reads: &ReadClient,
+    bank_id: u32,
+    items: &mut [Item<'_>],
+) -> Result<()> {
+    let is_booking = |item: &Item<'_>| item.outcome.is_booking();
+    let anonymous = items.iter().filter(|it| is_booking(it) && it.payee.is_empty());
+    if let Some(largest) = anonymous.max_by_key(|it| it.entry.fen)
+        && let Some(books_fen) = books_on(reads, bank_id, largest.entry.date).await?
+    {
+        hold_moved(items, is_booking, books_fen);
+    }
+    Ok(())
+}
+
+/// Holds the credits that name no payee, if their sum is within half of `moved_fen`. Money that the
+/// bank moves from its previous account names no payee, and is in the books already.
+fn hold_moved(items: &mut [Item<'_>], is_planned: impl Fn(&Item<'_>) -> bool, moved_fen: i64) {
+    let is_anonymous = |item: &Item<'_>| is_planned(item) && item.payee.is_empty();
+    let sum_fen: i64 = items.iter().filter(|it| is_anonymous(it)).map(|it| it.entry.fen).sum();
+    if (moved_fen - sum_fen).abs() < moved_fen / 2 {
+        for item in items.iter_mut().filter(|item| is_anonymous(item)) {
+            item.outcome = Outcome::Review(ReviewReason::ExceedsBalance);
+        }
+    }
 }
 
 /// Returns how much of the closing balance the books still lack.

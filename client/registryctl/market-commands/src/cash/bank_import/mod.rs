@@ -28,6 +28,8 @@ use anyhow::Result;
 use clap::Args;
 use registry_bank_statements::outcome::{Outcome, ReviewReason};
 use registry_bank_statements::statement::{Statement, accounts_agree};
+use registry_client::proto::SetSettlementAccountRequest;
+use registry_client::{ReadClient, new_request_id};
 use registry_command_context::global::Global;
 use registry_command_context::notes::REPORTER;
 use registry_command_context::own;
@@ -93,10 +95,10 @@ impl Import {
         let bank = own::bank(self.bank, global)?;
         statements.iter().try_for_each(|statement| statement.check_issuer(bank))?;
         let mut history = History::read(global.reads()?, bank, &items, &statements).await?;
+        let bank_account = self.bank_account(&statements, history.settlement_account.as_deref())?;
         let gap =
             registry_bank_statements::continuity::gap_after_report(&statements, history.reported);
         self.tolerate(gap, &mut notes)?;
-        let bank_account = self.bank_account(&statements, history.settlement_account.as_deref())?;
         let is_continuous = |of: &Statement| of.balances.is_some() && !self.accept_gap;
         let is_continuous: Vec<bool> = statements.iter().map(is_continuous).collect();
         if let Some(known) = &history.settlement_account {
@@ -110,6 +112,14 @@ impl Import {
                     "export it with its account number, or with balances that continue from the last report",
                 ));
             }
+        }
+        if history.settlement_account.is_none() && bank_account != UNSHOWN_ACCOUNT {
+            check_first_account(&global.reads()?, bank, &statements).await?;
+            let note = say!(
+                "no settlement account is registered, so the first payment registers {bank_account}"
+            );
+            registry_command_context::notes::tell(&note);
+            notes.push(note);
         }
         let mut instructions = Instructions::read(&global.reads()?, bank, &items, &history).await?;
         // A payout of the same amount must not take a debit that names its instruction.
@@ -155,8 +165,22 @@ impl Import {
             registry_bank_statements::continuity::closing_to_report(&statements, None)
         {
             excess::hold(&reads, bank, &mut items, closing, &mut history).await?;
+        } else {
+            excess::hold_without_balance(&reads, bank, &mut items).await?;
         }
 
+        let replaced = history.settlement_account.as_ref().filter(|it| **it != bank_account);
+        if let Some(replaced) = replaced.filter(|_| is_the_bank) {
+            let request = SetSettlementAccountRequest {
+                request_id: new_request_id()?,
+                bank_id: bank,
+                bank_account: bank_account.clone(),
+            };
+            client.set_settlement_account(request).await?;
+            let note = say!("the settlement account is now {bank_account} instead of {replaced}");
+            registry_command_context::notes::tell(&note);
+            notes.push(note);
+        }
         let mut booker = Booker::new(global, bank, bank_account)?;
         for (index, number) in instructions.paid {
             let item = &mut items[index];
@@ -191,20 +215,22 @@ impl Import {
             return Ok(known.unwrap_or(UNSHOWN_ACCOUNT).to_owned());
         };
         // Banks group the digits of an account number in different ways.
-        let account =
-            account.replace(|letter: char| !letter.is_alphanumeric() && letter != '*', "");
-        match known.filter(|known| !accounts_agree(known, &account) && !self.new_account) {
+        let account = account
+            .replace(|letter: char| !letter.is_alphanumeric() && letter != '*', "")
+            .to_uppercase();
+        let Some(known) = known else { return Ok(account) };
+        match accounts_agree(known, &account) {
             // A number with hidden digits must not replace the whole number.
-            None if account.contains('*') && known.is_some() && !self.new_account => {
-                Ok(known.unwrap_or_default().to_owned())
-            }
-            None => Ok(account),
-            Some(known) => Err(position.refuse(
+            true if account.contains('*') => Ok(known.to_owned()),
+            true => Ok(account),
+            false if self.new_account => Ok(account),
+            false => Err(position.refuse(
                 say!(
                     "the statement is for account {account}, but the settlement account is {known}"
                 ),
-                "import the statement of the settlement account. If the bank has moved the \
-                 settlement money to this account, add --new-account",
+                "import the statement of the settlement account. Correct a mistyped registration \
+                 with `bank set-account`. If the bank has moved the settlement money to this \
+                 account, add --new-account",
             )),
         }
     }
@@ -225,4 +251,26 @@ impl Import {
         }
         Ok(())
     }
+}
+
+/// Refuses to take an account for the settlement account if its balances are far from the books.
+async fn check_first_account(
+    reads: &ReadClient,
+    bank: u32,
+    statements: &[Statement],
+) -> Result<()> {
+    let balances = || statements.iter().filter_map(|it| Some((it.balances?, &it.position)));
+    let Some(((first, position), (last, _))) = balances().next().zip(balances().next_back()) else {
+        return Ok(());
+    };
+    let books_fen = history::books_on(reads, bank, last.to).await?.unwrap_or(0);
+    let is_near = |fen: i64| (fen - books_fen).abs() <= books_fen / 2;
+    let is_between = (first.opening_fen..=last.closing_fen).contains(&books_fen);
+    if books_fen == 0 || is_between || is_near(first.opening_fen) || is_near(last.closing_fen) {
+        return Ok(());
+    }
+    Err(position.refuse(
+        "the statement's balances are far from the registry's books, so its account may not be the settlement account",
+        "import the statement of the settlement account. If this is that account, register it with `bank set-account`",
+    ))
 }

@@ -168,19 +168,19 @@ pub(crate) async fn review_claim(
     Ok((effects, warning))
 }
 
-/// Returns whether a claim is below a tenth of the principal, and therefore probably mistyped.
+/// Returns whether a claim is below the outstanding debt, and therefore probably mistyped.
 pub(crate) fn is_low_claim(claim_yuan: &str, principal_yuan: &str) -> bool {
     let amounts = parse_fen(claim_yuan).ok().zip(parse_fen(principal_yuan).ok());
-    amounts.is_some_and(|(claim, principal)| claim > 0 && claim.saturating_mul(10) < principal)
+    amounts.is_some_and(|(claim, principal)| claim > 0 && claim < principal)
 }
 
 fn low_claim_warning(claim_yuan: &str, principal_yuan: &str) -> Option<String> {
     is_low_claim(claim_yuan, principal_yuan).then(|| {
         let (claim_yuan, principal_yuan) = (grouped(claim_yuan), grouped(principal_yuan));
         sentence!(
-            "warning: the claim of {claim_yuan} yuan is less than a tenth of the principal of \
-             {principal_yuan} yuan, and paying it frees all the collateral; amounts are in yuan, \
-             not in 10,000 yuan, so the bank must correct a mistyped claim at once"
+            "warning: the claim of {claim_yuan} yuan is below the outstanding debt of \
+             {principal_yuan} yuan. If it is mistyped, the bank must correct it at once. Once two \
+             officers allow enforcement, paying it frees all the collateral"
         )
     })
 }

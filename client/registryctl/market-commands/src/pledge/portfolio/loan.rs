@@ -34,10 +34,10 @@ impl Loan {
         Ok(Self { pledge, pledgor_name: String::new(), value, exposure, margin_price })
     }
 
-    /// Returns whether the declared claim is far below the principal, which suggests a typing error.
+    /// Returns whether the declared claim is below the outstanding debt, which suggests a typing error.
     pub(super) fn has_low_claim(&self) -> bool {
         let principal = self.pledge.terms.as_ref().map_or("", |it| &it.principal_yuan);
-        matches!(self.pledge.status(), PledgeStatus::Defaulted | PledgeStatus::Enforcing)
+        self.pledge.status() == PledgeStatus::Defaulted
             && is_low_claim(&self.pledge.claim_yuan, principal)
     }
 

@@ -35,7 +35,7 @@ const NO_MARGIN_PRICE: &str = "Some collateral has no margin price yet, so the c
      instead. The registry makes no new margin call until there is a margin price.";
 const COURT_STAY: &str =
     "A court has frozen some collateral. Its value is still counted in the cover.";
-const LOW_CLAIM: &str = "A declared claim is far below its loan's principal, so the cover may be \
+const LOW_CLAIM: &str = "A declared claim is below its loan's outstanding debt, so the cover may be \
      overstated. If the claim is mistaken, correct it with `pledge correct-claim`.";
 
 #[derive(Debug, Args)]

@@ -88,9 +88,9 @@ fn a_workbook_has_numbers_and_dates_and_keeps_a_contract_as_text() {
 #[test]
 fn a_low_claim_and_a_court_stay_cause_warnings() {
     for (claim, stays, shown, expected) in [
-        ("4500.00", 0, "", None),
-        ("4499.99", 0, "", Some(LOW_CLAIM)),
-        ("22500.00", 1, "1", Some(COURT_STAY)),
+        ("45000.00", 0, "", None),
+        ("44999.99", 0, "", Some(LOW_CLAIM)),
+        ("45000.00", 1, "1", Some(COURT_STAY)),
     ] {
         let mut page = reply(PledgeStatus::Defaulted, TODAY);
         let pledge = page.pledges[0].pledge.as_mut().expect("a pledge");

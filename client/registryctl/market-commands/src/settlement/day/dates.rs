@@ -14,7 +14,7 @@ use crate::row::place_of_trade;
 
 /// Returns the row and time of the first trade that was not made on `date`. Also returns `None` for
 /// an invalid date, which the registry rejects.
-pub(crate) fn of_another_day(trades: &[Trade], date: &str) -> Option<(usize, String)> {
+pub(super) fn of_another_day(trades: &[Trade], date: &str) -> Option<(usize, String)> {
     let date = Date::parse(date, format_description!("[year]-[month]-[day]")).ok()?;
     let is_other = |trade: &Trade| beijing(trade.traded_at_ms).is_none_or(|at| at.date() != date);
     let row = trades.iter().position(is_other)?;
@@ -22,7 +22,7 @@ pub(crate) fn of_another_day(trades: &[Trade], date: &str) -> Option<(usize, Str
 }
 
 /// Fails as a node would if a trade is of another day. `field` names the field of a row's time.
-pub(super) fn require_day(
+pub(crate) fn require_day(
     trades: &Rows<Trade>,
     date: &str,
     field: impl Fn(usize) -> String,

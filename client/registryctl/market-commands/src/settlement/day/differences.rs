@@ -46,7 +46,9 @@ impl Compare {
             exit_code: exit::OTHER,
             hint: "if the file is right, add the missing trades with `day submit --only-missing`, \
                    and replace or void the others with `day amend`. A voided trade can be added only \
-                   under a new number. A day that is already cleared must first be disputed with `day confirm --dispute`"
+                   under a new number. A day that is already cleared must first be disputed with `day confirm --dispute`. \
+                   After the delivery, only officers correct a trade, and this comparison ignores their \
+                   corrections: never send such a trade again on another day"
                 .to_owned(),
         }))
     }

@@ -69,10 +69,10 @@ pub(super) async fn list(global: &Global, asked: &QueryDate) -> Result<Page> {
     let page = page.note("after `day run`, the registry retries held trades by itself".to_owned());
     Ok(page.note(match numbers.len() {
         ..=MAX_SUGGESTED_TRADES => say!(
-            "after a top-up: registryctl day retry-held --date {date} --trades {}",
+            "otherwise, an officer retries them after a top-up: registryctl day retry-held --date {date} --trades {}",
             numbers.join(",")
         ),
-        _ => "after a top-up, `day retry-held` retries up to 1000 trades at a time".to_owned(),
+        _ => "otherwise, an officer retries up to 1000 trades at a time with `day retry-held`".to_owned(),
     }))
 }
 

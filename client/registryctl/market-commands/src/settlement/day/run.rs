@@ -70,7 +70,7 @@ impl Run {
             && let Some(first) = found.first.first()
         {
             let advice = "this command delivered nothing. Correct the file. If the registry's trade is wrong, use \
-                          `day amend` before the delivery, or `day correct-trade` after it";
+                          `day amend` before the delivery, or ask the officers for `day correct-trade` after it. This comparison ignores their corrections, so a corrected day needs no further run";
             let (told, place) = (first.told(), first.place(trades));
             return RejectionDetails { told, place, advice: advice.to_owned() }.beside(error);
         }

@@ -104,6 +104,31 @@ fn a_withdrawal_reopens_beyond_the_limit_and_is_held_for_a_frozen_account() {
 }
 
 #[test]
+fn a_payment_on_another_account_than_the_registered_one_is_rejected() {
+    let mut it = Checked::new(market()).on("2021-12-20");
+    let paid = |reference, account: &str| Command::Dated {
+        at_bank: BankEntry { bank: ICBC, date: date("2021-12-20"), account: account.to_owned() },
+        booking: Box::new(payment(reference, deposit(POOR, 700))),
+    };
+    book(&mut it, paid("P1", "6222-01"));
+    book(&mut it, paid("P2", "6222 01"));
+    assert_eq!(
+        it.outcome("bank/102", paid("P3", "622202")).expect_err("another account").field,
+        "bank_entry.account"
+    );
+    it.outcome(
+        "bank/102",
+        Command::SetSettlementAccount { bank: ICBC, account: "６２２２ 02".to_owned() },
+    )
+    .expect("a number");
+    book(&mut it, paid("P3", "622202"));
+    assert_eq!(
+        it.outcome("bank/102", paid("P4", "622201")).expect_err("another account").field,
+        "bank_entry.account"
+    );
+}
+
+#[test]
 fn a_reversal_counts_from_the_banks_own_date() {
     let mut it = Checked::new(market()).on("2021-12-20");
     let (bank, date) = (ICBC, date("2021-12-17"));
